@@ -8,21 +8,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An invocation is abandoned when its call has ended and the callee was not interrupted. The callee still
-// works on it, so it counts for the callee's concurrency, for a handover and for a drain until the callee
-// answers. A callee may never answer, so these invocations are limited and count as client memory.
-// With spec.queue, an interrupted invocation is abandoned too. callee_places.go and callee_forgotten.go bound the waits.
+// An invocation is abandoned when its call has ended and the callee was not interrupted. The callee is still working. So
+// until it answers, the invocation counts against its concurrency limit, and handovers and drains wait for the invocation. A
+// callee may never answer, so abandoned invocations are limited in number, and are charged to the router's memory for
+// clients. With spec.queue, an interrupted invocation is abandoned too. callee_places.go and callee_forgotten.go limit how
+// long the router waits for the answer.
 const (
-	// maxAbandoned is how many abandoned invocations a session keeps.
+	// maxAbandoned is the maximum number of invocations that a session keeps open after their calls have ended.
 	maxAbandoned = 4096
-	// abandonedSize is what one of them counts, with its share of the ring.
+	// abandonedSize is the number of bytes charged for an abandoned invocation, including its entry in the invocation table.
 	abandonedSize = 192
 )
 
-// abandonedCaller drops answers that are no longer wanted.
+// abandonedCaller replaces the caller of an invocation whose call has ended. It drops the callee's answers.
 type abandonedCaller struct {
 	since time.Time
-	// expiry frees the place of the invocation. It is nil if the place stays until the callee answers; see placeTime.
+	// expiry ends the invocation, which frees its place in the callee's concurrency limit. It is nil if the invocation stays
+	// open until the callee answers; see abandonTimeout.
 	expiry *time.Timer
 }
 
@@ -35,8 +37,9 @@ func (abandonedCaller) Memory() *budget.Budget        { return nil }
 func (abandonedCaller) Role() []byte                  { return nil }
 func (abandonedCaller) Refusal(string) *cluster.Error { return nil }
 
-// abandonInvocation detaches an invocation from its caller. Beyond the limits it ends the invocation,
-// and a late answer is ignored. Called with mu held.
+// abandonInvocation detaches an invocation from its caller, but keeps it open until the callee answers. If the session has
+// reached maxAbandoned or there is no memory, it ends the invocation instead, and a late answer is ignored. Called with mu
+// held.
 func (cl *calleeSide) abandonInvocation(id wamp.ID, inv *invocation, reason string) {
 	inv.dropCopy()
 	if !cl.reserveAbandoned(inv.registration) {
@@ -53,14 +56,16 @@ func (cl *calleeSide) abandonInvocation(id wamp.ID, inv *invocation, reason stri
 	inv.caller = abandonedCaller{since: time.Now(), expiry: cl.watchPlace(id, inv, reason)}
 }
 
-// reserveAbandoned reports whether the session may keep one more abandoned invocation, and counts it.
+// reserveAbandoned counts one more abandoned invocation and reserves its memory. It returns false if a limit prevents that.
 func (cl *calleeSide) reserveAbandoned(reg *registration) bool {
 	memory := cl.dealer.limits.Calls
 	switch {
 	case cl.abandoned >= maxAbandoned:
 		return false
 	case reg.capacity() > 0:
-		memory.Force(abandonedSize) // the callee must not get more calls than its concurrency
+		// Exceed the budget if necessary. Dropping the invocation would send the callee more calls than its concurrency
+		// limit.
+		memory.Force(abandonedSize)
 	case memory.Take(abandonedSize) != nil:
 		return false
 	}
@@ -69,7 +74,7 @@ func (cl *calleeSide) reserveAbandoned(reg *registration) bool {
 	return true
 }
 
-// releaseAbandoned returns the memory of an invocation that has ended, if it was abandoned. Called with
+// releaseAbandoned undoes reserveAbandoned and stops the expiry timer. It does nothing if inv was not abandoned. Called with
 // mu held.
 func (cl *calleeSide) releaseAbandoned(inv *invocation) {
 	caller, ok := inv.caller.(abandonedCaller)

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// endInvocation removes an invocation, and writes queued calls that waited for it. Called with mu
-// held.
+// endInvocation removes and returns an invocation, or the zero value if id is not open. It then writes the queued calls that
+// now fit into the concurrency limit. Called with mu held.
 func (cl *calleeSide) endInvocation(id wamp.ID) invocation {
 	inv, ok := cl.invocations.Take(id)
 	if ok {
@@ -91,8 +91,9 @@ func (cl *calleeSide) yieldOptions(options wamp.Dict) bool {
 // Error handles ERROR of an INVOCATION.
 func (cl *calleeSide) Error(m *wamp.Message) { cl.FailInvocation(m, false) }
 
-// FailInvocation is Error for a callee that may have executed the call. Such a call cannot be declined, since its caller
-// could then be told that it has not run. It counts as lost instead, so an idempotent one is sent again.
+// FailInvocation handles ERROR like Error. If mayHaveRun is true, the callee may have executed the call, so
+// wamp.error.unavailable does not reroute it: the caller could otherwise be told that the call has not run. The call is
+// reported as lost instead, and is sent again if it is idempotent.
 func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 	if hasEntries(m.Dict) && !cl.session.Has(calleePPT) && isPassthru(m.Dict) {
 		cl.session.Abort("ERROR with ppt_scheme: " + unannouncedPPT("callee"))

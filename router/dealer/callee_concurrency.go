@@ -13,23 +13,24 @@ import (
 )
 
 // A registration may have a concurrency limit: the number of invocations that may be open at a time
-// (REGISTER.Options.concurrency or the declared limit, whichever is lower). Calls beyond it wait
-// at their callers' replicas.
+// (REGISTER.Options.concurrency or the declared limit, whichever is lower). Calls beyond the limit wait at their callers'
+// routers.
 //
-// The queue here has calls that were accepted and cannot be written yet: before REGISTERED, or while an
-// earlier call is in transit.
+// A registration's own queue holds calls that were accepted but cannot be written yet: before REGISTERED, or while an
+// earlier call of the same caller is in transit.
 const (
-	maxQueued      = 1000     // calls that wait for one registration
-	maxQueuedBytes = 16 << 20 // and what they may take up
-	maxPieces      = 1000     // pieces of one progressive call that wait
+	maxQueued      = 1000     // calls in one registration's queue
+	maxQueuedBytes = 16 << 20 // total size of one registration's queue
+	maxPieces      = 1000     // queued messages of one progressive call
 )
 
-// queuedCall is a queued call with the further pieces of it that have arrived.
+// queuedCall is a call in a registration's queue. For a progressive call, it includes the later messages that have arrived.
 type queuedCall struct {
-	delivery cluster.Delivery // a copy, with the payload in the callee's serialization
+	delivery cluster.Delivery // a copy, with the payload still in the caller's serialization
 	pieces   []piece
 	memory   reservation
-	// role is the caller's role, and rules are those that allowed the call; see forbidden.
+	// role is the caller's role, and rules are the realm's permissions at the time when the call was queued; see
+	// recheckQueued.
 	role  string
 	rules *auth.Realm
 	// early is set while an earlier call of the same caller has not arrived, see cluster.Delivery.
@@ -56,7 +57,8 @@ func (d *Dealer) SetConcurrency(declared map[wamp.ID]int) (changed bool) {
 	return true
 }
 
-// concurrencyLimit returns the limit of a registration whose callee requested asked; 0 is no limit.
+// concurrencyLimit returns the lower of a registration's declared concurrency limit and the limit that its callee asked for.
+// 0 means no limit.
 func (d *Dealer) concurrencyLimit(id wamp.ID, asked int) int {
 	declared := d.concurrency.Load()
 	if declared == nil {
@@ -69,8 +71,8 @@ func (d *Dealer) concurrencyLimit(id wamp.ID, asked int) int {
 	return most
 }
 
-// ApplyDeclared applies what is declared to the registrations of the session. Open invocations
-// continue when a limit is lowered. Queued calls are written when it is raised.
+// ApplyDeclared applies the current settings of the declared procedures to the session's registrations. If a concurrency
+// limit is lowered, open invocations continue. If it is raised, queued calls are written.
 func (cl *calleeSide) ApplyDeclared() {
 	cl.mu.Lock()
 	for _, reg := range cl.registrations {
@@ -81,7 +83,7 @@ func (cl *calleeSide) ApplyDeclared() {
 	cl.unlock(nil)
 }
 
-// applyDeclaration applies what is declared to one registration. Called with mu held.
+// applyDeclaration updates the limits and counters of reg from its WampProcedure or WampService. Called with mu held.
 func (cl *calleeSide) applyDeclaration(reg *registration) {
 	reg.declaredAs = cl.dealer.declaredID(reg)
 	reg.limit = cl.dealer.concurrencyLimit(reg.declaredAs, reg.asked)
@@ -93,14 +95,15 @@ func (cl *calleeSide) applyDeclaration(reg *registration) {
 // busy reports whether the concurrency limit is reached.
 func (r *registration) busy() bool { return r.limit > 0 && r.open >= r.limit }
 
-// enqueue queues a call. Called with mu held.
+// enqueue appends a copy of d to the queue of reg. It fails if the queue is full or there is no memory. Called with mu held.
 func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
 	size := d.Payload.Size() + len(d.Details.Raw)
 	if len(reg.queue) >= maxQueued || len(reg.queue) > 0 && reg.queuedBytes+size > maxQueuedBytes {
 		return cluster.ErrBusy
 	}
 	call := *d
-	call.Must = call.Must || !reg.confirmed || d.Early // the wait is short
+	// These calls are queued only briefly, so they may exceed the memory budget.
+	call.Must = call.Must || !reg.confirmed || d.Early
 	took, err := cl.reserve(&call, size)
 	if err != nil {
 		return err
@@ -119,7 +122,8 @@ func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
 	return nil
 }
 
-// count updates the totals when calls enter or leave a queue. Called with mu held.
+// countQueued updates the totals when calls enter or leave the queue of reg, and wakes the goroutines that wait for room in
+// it. Called with mu held.
 func (cl *calleeSide) count(reg *registration, calls, bytes int) {
 	reg.queuedBytes += bytes
 	reg.instance.add(calls)
@@ -131,10 +135,11 @@ func (cl *calleeSide) count(reg *registration, calls, bytes int) {
 	}
 }
 
-// dispatch writes queued calls as far as the concurrency limit allows. unlock answers those that could
-// not be written. Called with mu held.
+// dispatch writes queued calls as far as the concurrency limit allows. Calls that cannot be written are left for the method
+// unlock to answer. Called with mu held.
 func (cl *calleeSide) dispatch(reg *registration) {
-	for reg.confirmed && !reg.busy() && cl.session.Open() { // Leave returns the calls of a session that has ended
+	// If the session has ended, Leave returns its queued calls to the cluster.
+	for reg.confirmed && !reg.busy() && cl.session.Open() {
 		w := reg.next()
 		if w == nil {
 			break
@@ -174,7 +179,7 @@ func (cl *calleeSide) invokeQueued(reg *registration, d *cluster.Delivery) error
 	return cl.invoke(reg, d, payload)
 }
 
-// invokePieces writes the pieces that were queued with a call. Called with mu held.
+// invokePieces writes an INVOCATION for each later message of a progressive call that was queued. Called with mu held.
 func (cl *calleeSide) invokePieces(w *queuedCall) error {
 	for _, more := range w.pieces {
 		id, inv := cl.findInvocation(w.delivery.Caller)
@@ -182,7 +187,7 @@ func (cl *calleeSide) invokePieces(w *queuedCall) error {
 		if err == nil {
 			continue
 		}
-		if isRefusal(err) { // the callee will not get the rest
+		if isRefusal(err) { // the callee will never get the rest of the call
 			cl.killInvocation(id, inv, wamp.ErrCanceled)
 		}
 		return err
@@ -217,7 +222,8 @@ func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
 		for at, w := range reg.queue {
 			if w.early && cluster.SameCall(w.delivery.Caller, caller) {
 				w.early = false
-				if !reg.confirmed || reg.busy() { // the calls that it has waited for may be queued behind it
+				// Move the call to the end of the queue, since its caller's earlier calls may be queued behind it.
+				if !reg.confirmed || reg.busy() {
 					reg.queue = append(slices.Delete(reg.queue, at, at+1), w)
 				}
 				cl.dispatch(reg)
@@ -227,8 +233,10 @@ func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
 	}
 	after := cl.after.take()
 	cl.mu.Unlock()
-	if len(after.unwritten) > 0 { // otherwise dispatch has ended nothing
-		go cl.finishDeferred(nil, after) // the cluster holds locks that a returned call needs
+	// Without failed writes, dispatch has ended no invocation, so there is nothing to report.
+	if len(after.unwritten) > 0 {
+		// Use a new goroutine: the cluster calls Release with locks held, and needs them to take a call back.
+		go cl.finishDeferred(nil, after)
 	}
 }
 

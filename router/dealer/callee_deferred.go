@@ -8,8 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The callee's session converts a large INVOCATION on its own goroutine (session/deferred.go). The invocation is open
-// meanwhile, like one in the connection's buffer, and ends here if the session refuses it.
+// The callee's session converts a large INVOCATION to its serialization on its own goroutine (session/deferred.go).
+// Meanwhile the invocation counts as open, as if the message were in the connection's buffer. The functions in this file end
+// the invocation if the session then cannot send it.
 
 // convertSmall returns a payload in the callee's serialization, or unchanged if the session will convert it.
 func (cl *calleeSide) convertSmall(via *backlog.Via, payload wamp.Payload) (wamp.Payload, error) {
@@ -19,7 +20,8 @@ func (cl *calleeSide) convertSmall(via *backlog.Via, payload wamp.Payload) (wamp
 	return cl.session.Convert(payload)
 }
 
-// sendInvocation sends or defers the first INVOCATION of a call. Called with mu held.
+// sendInvocation sends the first INVOCATION of a call, or queues it for the session to convert and send later. Called with
+// mu held.
 func (cl *calleeSide) sendInvocation(via *backlog.Via, m *wamp.Message) error {
 	if !cl.session.MustDefer(via, m) {
 		return send(cl.session, via, *m)
@@ -28,7 +30,7 @@ func (cl *calleeSide) sendInvocation(via *backlog.Via, m *wamp.Message) error {
 	return cl.session.Defer(via, contract.Deferred{Message: *m, OldestInvocation: cl.oldestInvocation, Done: done})
 }
 
-// sendNextPiece sends or defers a further INVOCATION of a call. Called with mu held.
+// sendNextPiece is like sendInvocation, for a later INVOCATION of a progressive call. Called with mu held.
 func (cl *calleeSide) sendNextPiece(m *wamp.Message) error {
 	if !cl.session.MustDefer(nil, m) {
 		return send(cl.session, nil, *m)
@@ -36,7 +38,8 @@ func (cl *calleeSide) sendNextPiece(m *wamp.Message) error {
 	return cl.session.Defer(nil, contract.Deferred{Message: *m, Done: onRefusal(m.Request, cl.pieceRefused)})
 }
 
-// onRefusal returns a contract.Deferred.Done that passes refusals on. After other errors the call ends with the session.
+// onRefusal returns a callback for contract.Deferred.Done. It calls refused if the client cannot accept the message, for
+// example because of its size. It ignores other errors, since the call then ends with the session.
 func onRefusal(id wamp.ID, refused func(wamp.ID, error)) func(error) *wamp.Message {
 	return func(err error) *wamp.Message {
 		if isRefusal(err) {
@@ -58,7 +61,8 @@ func (cl *calleeSide) invocationRefused(id wamp.ID, err error) {
 	}
 }
 
-// pieceRefused interrupts an invocation whose callee will not get the rest, and answers its caller.
+// pieceRefused handles a later message of a progressive call that could not be sent to the callee. It interrupts the
+// invocation, and answers the caller with an error.
 func (cl *calleeSide) pieceRefused(id wamp.ID, err error) {
 	cl.mu.Lock()
 	inv := cl.invocations.Get(id)

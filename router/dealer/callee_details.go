@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// invocationDetails adds to the details of a call what depends on the callee.
+// invocationDetails returns INVOCATION.Details: d.Details, adapted to the callee's features and to the options of reg.
 func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) wamp.Dict {
 	progress := d.Flags&cluster.ReceiveProgress != 0 && cl.session.Has(calleeProgress)
 	timeout := d.Timeout > 0 && reg.forwardTimeout
@@ -38,13 +38,13 @@ func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) 
 	return w.Dict()
 }
 
-// isCaller reports whether key is one of the details that writeCaller writes.
+// isCallerDetail reports whether key is one of the INVOCATION.Details that identify the caller.
 func isCaller(key string) bool {
 	return key == "caller" || key == "caller_authid" || key == "caller_authrole" || key == contract.CallerAttributes
 }
 
-// namesCaller reports whether details identify the caller. When one callee of a procedure requests
-// that, they do for all callees, and the replicas of the others remove it.
+// namesCaller reports whether details identify the caller. If any callee of a procedure requests disclose_caller, all calls
+// carry the identity, and the routers of the other callees remove it.
 func namesCaller(details wamp.Dict) bool {
 	if !hasEntries(details) {
 		return false

@@ -74,7 +74,8 @@ func (cl *calleeSide) unfinished(selects func(wamp.ID, wamp.Match, string) bool,
 	return work
 }
 
-// awaitedOf returns the fields Awaited and Waiting of contract.Work. Called with mu held.
+// ownOpenCalls reports whether the session has open calls of its own to the selected procedures. waiting lists the URIs of
+// those calls, except for calls that were delivered to the session itself. Called with mu held.
 func (cl *calleeSide) awaitedOf(selects func(wamp.ID, wamp.Match, string) bool) (awaited bool, waiting []string) {
 	open := map[*call]string{}
 	for _, c := range cl.whole.calls.All() {
@@ -92,8 +93,8 @@ func (cl *calleeSide) awaitedOf(selects func(wamp.ID, wamp.Match, string) bool) 
 	return true, slices.Collect(maps.Values(open))
 }
 
-// declaredID returns the id under which the limits and figures of a registration are declared. That of a procedure
-// which a pattern of a service selects is the id of the pattern.
+// declaredID returns the id under which the limits and call statistics of reg are stored. If a WampService's pattern selects
+// the procedure, that is the pattern's id; otherwise it is reg.id.
 func (d *Dealer) declaredID(reg *registration) wamp.ID {
 	id, covered := d.realm.CoveredBy(reg.match, reg.uri)
 	if covered {
@@ -102,7 +103,9 @@ func (d *Dealer) declaredID(reg *registration) wamp.ID {
 	return reg.id
 }
 
-// admitFinishing admits a call that a callee may need in order to finish. Called with mu held.
+// admitFinishing reports whether a callee that is being replaced in a handover still gets the call d, because its open
+// invocations may depend on d. It returns the election term for the call, and records the reason in inv. Called with mu
+// held.
 func (cl *calleeSide) admitFinishing(d *cluster.Delivery, inv *invocation) (term uint64, ok bool) {
 	term, inv.nested = cl.admitNested(d)
 	if !inv.nested {
@@ -111,12 +114,12 @@ func (cl *calleeSide) admitFinishing(d *cluster.Delivery, inv *invocation) (term
 	return term, inv.nested || inv.callback
 }
 
-// termDetail is the key of the term in INVOCATION.Details.
+// termDetail is the key in INVOCATION.Details for the election term, which callees use for fencing.
 const termDetail = "_term"
 
-// admitNested admits the session's own call during a handover, since an invocation that it has to finish may
-// need the result. Calls that were admitted so admit no others, or the handover might never end. Called with mu
-// held.
+// admitNested reports whether d is a call of the session to itself that is allowed during a handover, because an unfinished
+// invocation may need the result. An invocation that was admitted in this way justifies no further call, or the handover
+// might never end. Called with mu held.
 func (cl *calleeSide) admitNested(d *cluster.Delivery) (term uint64, ok bool) {
 	c, local := d.Caller.(*call)
 	if !local || c.client.connection != cl.connection {
@@ -131,7 +134,7 @@ func (cl *calleeSide) admitNested(d *cluster.Delivery) (term uint64, ok bool) {
 	return 0, false
 }
 
-// withTerm adds the term to the details of an INVOCATION. It replaces a custom option of that name.
+// withTerm returns INVOCATION.Details with the election term added. It replaces a caller's custom option with the same key.
 func (cl *calleeSide) withTerm(details wamp.Dict, term uint64) wamp.Dict {
 	w := wamp.StartDict(formatToExtend(cl.session, details), nil)
 	w.Uint(termDetail, term)

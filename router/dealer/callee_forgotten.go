@@ -6,15 +6,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A callee may never answer an abandoned invocation, and nothing distinguishes that from work that goes on. The end of a
-// session waits for such an invocation only as long as a setting says that work may take. After that it is forgotten: it
-// keeps its place in the callee's concurrency, but Unfinished and Workloads leave it out.
+// A callee may never answer an invocation whose call has ended, and the router cannot distinguish that from slow work. So
+// before it closes a session, the router waits for such an invocation only as long as the configured timeouts allow work to
+// take. After that the invocation is "forgotten": it still counts against the callee's concurrency limit, but Unfinished and
+// Workloads leave it out.
 
 // SetDrainTimeout sets the drainTimeout of the router, for ForgetOldCalls. Call it before the dealer is used.
 func (d *Dealer) SetDrainTimeout(timeout time.Duration) { d.drainTimeout = timeout }
 
-// ForgetOldCalls forgets the invocations whose calls ended longer ago than drainTimeout, finishWithin and the declared
-// timeout. It returns how many of the invocations in OpenCalls are forgotten. It may be called from any goroutine.
+// ForgetOldCalls marks invocations as forgotten, so that the router no longer waits for them. It does so if their calls
+// ended longer ago than each of drainTimeout, finishWithin and the declared timeout. It returns how many of the invocations
+// in OpenCalls are forgotten. It may be called from any goroutine.
 func (cl *calleeSide) ForgetOldCalls() (forgotten int) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -35,7 +37,8 @@ func (cl *calleeSide) ForgetOldCalls() (forgotten int) {
 	return forgotten + len(due)
 }
 
-// endedLongAgo reports whether an invocation is abandoned, and due to be forgotten.
+// endedLongAgo reports whether the call of inv ended longer ago than each of drainTimeout, finishWithin and the declared
+// timeout.
 func (cl *calleeSide) endedLongAgo(inv *invocation) bool {
 	caller, abandoned := inv.caller.(abandonedCaller)
 	if !abandoned {

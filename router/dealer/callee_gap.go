@@ -9,21 +9,24 @@ import (
 )
 
 const (
-	// gapLength is long enough for several ticks of the election.
+	// gapLength is how long a registration accepts no call after a long call has ended. It spans several ticks of the
+	// election, so that a waiting handover notices the gap.
 	gapLength = backlog.Moment(250 * time.Millisecond)
-	// gapEvery is the least time between two gaps, so that they do not add up to a pause.
+	// minGapInterval is the minimum time between the starts of two gaps, so that gaps cannot block a registration's calls
+	// continuously.
 	gapEvery = backlog.Moment(time.Second)
 )
 
-// gap is the latest moment in which a registration took no call because a long one had ended.
+// gap describes the latest short period in which a registration accepted no call because a long call had just ended. Such
+// periods give a handover a chance to begin between consecutive long calls.
 type gap struct {
-	// registration is nil until the first gap.
+	// registration is the registration that the latest gap blocked. It is nil until the first gap.
 	registration *registration
 	began        backlog.Moment
-	// awaitedSince is when the handover began to wait for gaps.
+	// awaitedSince is when the handover began to wait for a gap between long calls.
 	awaitedSince backlog.Moment
-	// trailedUntil is set when a long call ends, and all other long calls began shortly after it. It is the time by which
-	// those are expected to end too, or 0; see longcalls.Gap.Trailed.
+	// trailedUntil is set when a long call ends and all other long calls began shortly after that call began. It is the time
+	// by which the other calls are expected to end too, or 0; see longcalls.Gap.Trailed.
 	trailedUntil backlog.Moment
 }
 
@@ -41,7 +44,8 @@ func (cl *calleeSide) AwaitGap(awaits bool) {
 	cl.unlock(nil)
 }
 
-// beginGap begins a gap after a long call, if a handover waits for one. Called with mu held.
+// beginGap blocks the registration of ended for gapLength, if ended was a long call and a handover is waiting for a gap
+// between such calls. Called with mu held.
 func (cl *calleeSide) beginGap(ended *invocation) {
 	if cl.gap == nil || ended.age() < longcalls.QuickCall || cl.policyOf(ended) != callsettings.Wait {
 		return
@@ -57,12 +61,13 @@ func (cl *calleeSide) beginGap(ended *invocation) {
 	}
 }
 
-// isTrailed reports whether long calls are open, and all of them trail a call that has ended. A call from before the handover
-// trails none, since the handover waits for it without a pause. Called with mu held.
+// isTrailed reports whether long calls are open, and all of them began on the same registration as ended, at about the same
+// time or shortly after it. A long call from before the handover makes the result false, since the handover waits for that
+// call without pausing new calls. Called with mu held.
 func (cl *calleeSide) isTrailed(ended *invocation) bool {
 	latest := longcalls.AffordablePause
 	if timeout := ended.registration.history.Summary().Timeout; timeout > 0 {
-		latest = min(latest, timeout*4/5) // a paused call has to be executed too
+		latest = min(latest, timeout*4/5) // a paused call needs part of its timeout to run
 	}
 	found := false
 	for _, inv := range cl.invocations.All() {
@@ -70,7 +75,8 @@ func (cl *calleeSide) isTrailed(ended *invocation) bool {
 			continue
 		}
 		later := time.Duration(inv.since - ended.since)
-		trails := later > -longcalls.QuickCall && later <= latest // an earlier call is already known to be longer
+		// A call that began earlier has already run longer than the ended call.
+		trails := later > -longcalls.QuickCall && later <= latest
 		if !trails || inv.registration != ended.registration || inv.since < cl.gap.awaitedSince {
 			return false
 		}
@@ -79,7 +85,8 @@ func (cl *calleeSide) isTrailed(ended *invocation) bool {
 	return found
 }
 
-// describeGap returns the gap as the election reads it. Called with mu held.
+// describeGap returns, for the election, which procedure is in a gap between long calls, and whether the other long calls
+// are expected to end soon. Called with mu held.
 func (cl *calleeSide) describeGap() (described longcalls.Gap) {
 	if reg := cl.inGap(); reg != nil {
 		described.Procedure = &longcalls.Procedure{Match: reg.match, URI: reg.uri}
@@ -92,7 +99,8 @@ func (cl *calleeSide) describeGap() (described longcalls.Gap) {
 	return described
 }
 
-// inGap returns the registration that takes no call at this moment, or nil. Called with mu held.
+// inGap returns the registration that is briefly blocked because one of its long calls has just ended, or nil. Called with
+// mu held.
 func (cl *calleeSide) inGap() *registration {
 	if cl.gap == nil || backlog.Now()-cl.gap.began >= gapLength {
 		return nil

@@ -9,9 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Recheck applies the current rules to a registration of the session. It revokes a registration
-// that is no longer allowed, and hides callers from a callee that may no longer know them. It may
-// be called from any goroutine.
+// Recheck applies the current permissions to a registration of the session. It revokes a registration that is no longer
+// allowed, and stops disclosing callers to a callee that has lost the permission disclose. It may be called from any
+// goroutine.
 func (cl *calleeSide) Recheck(registration wamp.ID, match wamp.Match, uri string) {
 	cl.mu.Lock()
 	reg := cl.registrations[registration]
@@ -28,12 +28,13 @@ func (cl *calleeSide) Recheck(registration wamp.ID, match wamp.Match, uri string
 	}
 }
 
-// RecheckGrant is Recheck for one of Grants.
+// RecheckGrant calls Recheck for the registration that r describes. r comes from the result of Grants.
 func (cl *calleeSide) RecheckGrant(r access.Request) {
 	cl.Recheck(cl.dealer.realm.ProcedureID(r.Match, r.URI), r.Match, r.URI)
 }
 
-// Grants returns the registrations of the session. It may be called from any goroutine.
+// Grants returns the authorization request and the authorizer's answer for each registration of the session. It may be
+// called from any goroutine.
 func (cl *calleeSide) Grants() []access.Grant {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -44,7 +45,7 @@ func (cl *calleeSide) Grants() []access.Grant {
 	return grants
 }
 
-// forbidden returns why a queued call is no longer allowed, or nil.
+// recheckQueued returns an error if the caller's role has lost the permission for a call since the call was queued.
 func (cl *calleeSide) forbidden(w *queuedCall) error {
 	rules := cl.session.Access.Load()
 	procedure := w.delivery.Procedure()

@@ -13,8 +13,8 @@ import (
 // Where the declaration of a procedure has outlierDetection, the outcome of each call is recorded in
 // the health of its registration. The methods here are called with mu held.
 
-// recordAnswer records a progressive result or the final answer of the callee. failure is the URI of an ERROR. The
-// answer to a call that has ended without it only shows that the callee is not hung.
+// recordAnswer records a progressive result or a final answer for outlier detection. failure is the URI of an ERROR, or "".
+// A late answer to a call that has already ended only shows that the callee is not hung.
 func (cl *calleeSide) recordAnswer(inv *invocation, failure string) {
 	_, abandoned := inv.caller.(abandonedCaller)
 	obeysInterrupt := inv.killed && failure == wamp.ErrCanceled || inv.counted && failure != ""
@@ -30,7 +30,7 @@ func (cl *calleeSide) recordAnswer(inv *invocation, failure string) {
 	reg.silence = 0
 	switch {
 	case failure == wamp.ErrTimeout && reg.forwardTimeout && !usedUp(cl.dealer.realm.DeclaredTimeout(reg.id), inv.age()):
-		// It has enforced what was left of a timeout.
+		// Not a failure: the callee enforced a forwarded timeout that was shorter than the declared timeout.
 	case failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout:
 		cl.recordFailure(reg, inv.period)
 	case reg.listsError(failure):
@@ -41,13 +41,13 @@ func (cl *calleeSide) recordAnswer(inv *invocation, failure string) {
 	}
 }
 
-// listsError reports whether outlierDetection.errors has a URI.
+// listsError reports whether outlierDetection.errors contains uri.
 func (r *registration) listsError(uri string) bool {
 	return r.pool.Errors != nil && slices.Contains(*r.pool.Errors, uri)
 }
 
-// ownError returns the URI of a callee's ERROR, or "" if the callee only passes on the error of a nested call. The
-// overload or outage of one service must not eject its callers.
+// ownError returns the URI of a callee's ERROR, or "" if the callee only passes on the error of a nested call. The overload
+// or outage of one service must not eject the services that call it.
 func (i *invocation) ownError(m *wamp.Message) string {
 	if i.caller == nil || !i.registration.watched {
 		return m.URI
@@ -61,7 +61,7 @@ func (i *invocation) ownError(m *wamp.Message) string {
 	return m.URI
 }
 
-// age returns how long the callee has had the call, or 0 if that is not known.
+// age returns the time since the INVOCATION was sent, or 0 if that is not known.
 func (i *invocation) age() time.Duration {
 	if i.since == 0 {
 		return 0
@@ -69,11 +69,12 @@ func (i *invocation) age() time.Duration {
 	return time.Duration(backlog.Now() - i.since)
 }
 
-// usedUp reports whether a callee has had the declared timeout. A tenth of it is left for the way there.
+// reachedTimeout reports whether a timeout is set and elapsed is at least 90 % of it. The other 10 % allow for the call's
+// transit to the callee.
 func usedUp(timeout, had time.Duration) bool { return timeout > 0 && had >= timeout-timeout/10 }
 
-// recordInterrupt records that a call has timed out at the callee, or that its caller has given it up. told reports that
-// the callee gets INTERRUPT. With spec.queue, watchPlace records the call's further failures.
+// recordInterrupt records for outlier detection that a call has timed out at the callee, or that its caller has given up.
+// sendsInterrupt is true if the callee gets INTERRUPT. With spec.queue, startAbandonTimer records the call's later failures.
 func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, told bool) {
 	reg := inv.registration
 	if !reg.watched {
@@ -93,15 +94,16 @@ func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.In
 	}
 }
 
-// timeoutIsFailure reports whether a call that has timed out is a failure by itself. Neither the wait before it arrived
-// nor a shorter timeout of its caller counts against the callee.
+// timeoutIsFailure reports whether the timeout of inv counts as a failure of the callee, which must have been silent for
+// about the declared timeout. Neither time spent in a queue nor a caller's shorter timeout counts against the callee.
 func (r *registration) timeoutIsFailure(inv *invocation, timeout time.Duration) bool {
 	had := inv.age()
 	if inv.streamed {
 		had = min(had, time.Duration(backlog.Now()-r.answeredAt))
 	}
 	if r.failing && r.capacity() > 0 {
-		// Behind a callee that hangs, calls wait and arrive with little time left. That time adds up.
+		// If the callee hangs, later calls wait in a queue and arrive with little of their timeout left. So add up their
+		// times at the callee.
 		r.silence += had / time.Duration(r.capacity())
 	}
 	if !usedUp(timeout, max(had, r.silence)) {
@@ -112,8 +114,8 @@ func (r *registration) timeoutIsFailure(inv *invocation, timeout time.Duration) 
 	return true
 }
 
-// watchOverdue records a failure for each further timeout in which calls that have timed out take all
-// of the callee's concurrency. It gets no other call that it could fail.
+// watchOverdue checks once per timeout, until invocation id ends, whether timed-out calls fill the callee's concurrency
+// limit, and records a failure if so. Such a callee gets no new calls, so it could not fail in any other way.
 func (cl *calleeSide) watchOverdue(id wamp.ID, timeout time.Duration) {
 	time.AfterFunc(timeout, func() {
 		cl.mu.Lock()
@@ -134,7 +136,7 @@ func (cl *calleeSide) recordFailure(reg *registration, period uint32) {
 	cl.dealer.realm.CallFailed(reg.ensureHealth(), period, reg.id, cl.session.ID)
 }
 
-// ensureHealth returns the health of a registration, and creates it at the first failure.
+// ensureHealth returns the registration's outlier detection state, and creates it if necessary.
 func (r *registration) ensureHealth() *cluster.CalleeHealth {
 	if r.health == nil {
 		r.health = &cluster.CalleeHealth{}

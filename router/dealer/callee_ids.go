@@ -2,17 +2,19 @@ package dealer
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// The dealer and the cluster know a registration by an id that is local to this replica. The client knows it by
-// the id that it was given in REGISTERED.
+// A registration has two ids. The dealer and the cluster use an id that is local to this router. The client uses the id that
+// it was given in REGISTERED.
 
-// giveID chooses the id that the client gets for a registration, unless it has one. Called with mu held.
+// assignGivenID chooses the id that the client gets in REGISTERED, unless reg.given is already set. Called with mu held.
 func (cl *calleeSide) giveID(reg *registration) {
 	if reg.given != 0 {
 		return
 	}
 	public := cl.dealer.realm.PublicID(reg.id, cl.session.ID)
 	reg.given = cl.session.GivenID(public)
-	for public == 0 || cl.byGivenID[reg.given] != nil { // the cluster has revoked it already, or two hashes are equal
+	// Use a random id if the cluster has already revoked the registration, or if the hashed ids of two registrations
+	// collide.
+	for public == 0 || cl.byGivenID[reg.given] != nil {
 		public = wamp.RandomID()
 		reg.given = public
 	}
@@ -22,7 +24,8 @@ func (cl *calleeSide) giveID(reg *registration) {
 	cl.byGivenID[reg.given] = reg
 }
 
-// findGiven returns the local id of the registration that the client knows by an id.
+// findGiven translates the id that the client got in REGISTERED to the router's local id. It returns false if the session
+// has no such registration.
 func (cl *calleeSide) findGiven(given wamp.ID) (wamp.ID, bool) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -33,8 +36,8 @@ func (cl *calleeSide) findGiven(given wamp.ID) (wamp.ID, bool) {
 	return reg.id, true
 }
 
-// GivenID returns the id by which the client knows a registration, or 0 if it has not got one. It may be called
-// from any goroutine.
+// GivenID translates the router's local id of a registration to the id that the client got in REGISTERED. It returns 0 if
+// there is none. It may be called from any goroutine.
 func (cl *calleeSide) GivenID(registration wamp.ID) wamp.ID {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

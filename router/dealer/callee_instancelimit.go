@@ -6,23 +6,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// instanceLoad counts the calls of a session for the instanceConcurrency of one service. connection.mu guards it.
+// instanceLoad counts a callee's calls across all procedures of one service, to enforce instanceConcurrency. connection.mu
+// guards it.
 type instanceLoad struct {
 	service string
-	// calls is the sum of the open and the queued calls of the registrations that point here, including removed ones.
+	// calls is the number of open and queued calls of all registrations that share this instanceLoad, including removed
+	// registrations.
 	calls int
-	// overdue counts those of them that have timed out.
+	// overdue is the number of open calls that have timed out.
 	overdue int
 }
 
-// add counts calls that begin, or end if n is negative. l may be nil.
+// add adds n, which may be negative, to the number of calls. l may be nil.
 func (l *instanceLoad) add(n int) {
 	if l != nil {
 		l.calls += n
 	}
 }
 
-// addOverdue is add for calls that have timed out.
+// addOverdue adds n to the number of timed-out calls. l may be nil.
 func (l *instanceLoad) addOverdue(n int) {
 	if l != nil {
 		l.overdue += n
@@ -31,14 +33,14 @@ func (l *instanceLoad) addOverdue(n int) {
 
 func (l *instanceLoad) isOf(service string) bool { return l != nil && l.service == service }
 
-// loadOfService returns the count that the registrations of a session in a service share.
+// loadOfService returns the instanceLoad that the session's registrations in service share, or a new one if none exists.
 func loadOfService(cl *calleeSide, service string) *instanceLoad {
 	for _, reg := range cl.registrations {
 		if reg.instance.isOf(service) {
 			return reg.instance
 		}
 	}
-	for _, inv := range cl.invocations.All() { // the callee may have unregistered, and still works
+	for _, inv := range cl.invocations.All() { // the callee may have unregistered while calls are still open
 		if inv.registration.instance.isOf(service) {
 			return inv.registration.instance
 		}
@@ -46,7 +48,8 @@ func loadOfService(cl *calleeSide, service string) *instanceLoad {
 	return &instanceLoad{service: service}
 }
 
-// setPool applies the settings for overload to a registration of a session. Its calls move with it to another count.
+// setPool applies a declaration's overload settings to the registration. If its service changes, its open and queued calls
+// move to the instanceLoad of the new service.
 func (r *registration) setPool(cl *calleeSide, pool *callsettings.Pool) {
 	r.pool = pool
 	if r.instance.isOf(pool.Service) {
@@ -63,19 +66,21 @@ func (r *registration) setPool(cl *calleeSide, pool *callsettings.Pool) {
 	}
 }
 
-// addOpen counts an invocation that begins with n = 1, or ends with n = -1.
+// addOpen updates the counts of open calls. n is 1 when an invocation begins, and -1 when it ends.
 func (r *registration) addOpen(n int) {
 	r.open += n
 	r.instance.add(n)
 }
 
-// addOverdue counts an open invocation that times out with n = 1, and its end with n = -1.
+// addOverdue updates the counts of timed-out calls. n is 1 when an open invocation times out, and -1 when that invocation
+// ends.
 func (r *registration) addOverdue(n int) {
 	r.overdue += n
 	r.instance.addOverdue(n)
 }
 
-// isFullOfOverdue reports whether calls that have timed out take all places of one of the registration's limits.
+// isFullOfOverdue reports whether timed-out calls alone fill the registration's concurrency limit or its
+// instanceConcurrency.
 func (r *registration) isFullOfOverdue() bool {
 	if r.busy() && r.overdue == r.open {
 		return true
@@ -83,7 +88,7 @@ func (r *registration) isFullOfOverdue() bool {
 	return r.instance != nil && r.sharedRoom() <= 0 && r.instance.overdue == r.instance.calls
 }
 
-// sharedRoom returns what instanceConcurrency leaves for further calls.
+// sharedRoom returns how many more calls instanceConcurrency allows, or waiting.Unlimited.
 func (r *registration) sharedRoom() int {
 	if r.instance == nil {
 		return waiting.Unlimited

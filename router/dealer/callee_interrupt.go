@@ -45,9 +45,10 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 		inv.keepPlace(cl, id, i.Reason)
 	case i.Mode == cluster.KillNoWait: // the callee need not answer
 		cl.killInvocation(id, inv, i.Reason)
-	case !inv.killed: // the cancellation may arrive on two paths
+	// Send only one INTERRUPT, even if the cancellation arrives by two routes.
+	case !inv.killed:
 		inv.killed = true
-		inv.dropCopy() // it must not be sent to another callee
+		inv.dropCopy() // a canceled call must not be rerouted
 		sendInterrupt(cl.session, id, "kill", i.Reason)
 	}
 	cl.unlock(nil)

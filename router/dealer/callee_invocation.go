@@ -12,46 +12,56 @@ import (
 // invocation is a call that was delivered to the session and has no answer yet.
 type invocation struct {
 	caller cluster.Caller
-	// registration is the one whose concurrency the call uses, also without a limit: one may be set
-	// later.
+	// registration is the registration that was called. The call counts as open there even without a concurrency limit,
+	// since a limit may be set later.
 	registration *registration
-	progress     bool   // the caller accepts progressive results
-	pinned       bool   // its caller would not send it to another callee, see GiveUpCalls
-	overdue      bool   // the call has timed out, and the callee still has it
-	nested       bool   // see admitNested
-	callback     bool   // see admitFinishing
-	hasTerm      bool   // the callee got a term with the call
-	killed       bool   // the callee got INTERRUPT with mode kill
-	streamed     bool   // the callee has sent a progressive result
-	progressed   bool   // it has sent one since it was abandoned, or since watchPlace last looked
-	forgotten    bool   // see ForgetOldCalls
-	addressed    bool   // its caller has named the callee, so it counts for no entry of spec.traffic
-	size         uint8  // the sizeClass of its payload
-	ahead        int32  // see calleeSide.pace
-	period       uint32 // see cluster.CalleeHealth
-	// policy is the duringHandover of a call to a pattern, and Wait otherwise; see policyOf.
+	progress     bool // the caller accepts progressive results
+	// pinned is true if the call would not be resent to another callee after a loss; see GiveUpCalls.
+	pinned  bool
+	overdue bool // the call has timed out, but the callee has not answered yet
+	// nested is true for a call of the callee to itself that was admitted during a handover; see admitNested.
+	nested bool
+	// callback is true for another service's call that was admitted during a handover; see admitFinishing.
+	callback bool
+	hasTerm  bool // the INVOCATION carried an election term
+	killed   bool // the callee got INTERRUPT with mode kill
+	streamed bool // the callee has sent a progressive result
+	// progressed is true if the callee has sent a progressive result since the invocation was abandoned, or since the timer
+	// of startAbandonTimer last fired.
+	progressed bool
+	// forgotten is true if the router no longer waits for the answer; see ForgetOldCalls.
+	forgotten bool
+	// addressed is true if the caller chose the callee. The statistics for spec.traffic leave such calls out.
+	addressed bool
+	size      uint8 // bit length of the payload's size; see sizeClass
+	// bytesAhead is the size of the progressive results that were sent since the caller fell behind; see calleeSide.pace.
+	ahead int32
+	// period is the value of CalleeHealth.Period at delivery. Outlier detection needs it with the call's outcome.
+	period uint32
+	// policy is the duringHandover setting of the called URI if the registration is a pattern. Otherwise it is Wait, and
+	// policyOf looks the setting up.
 	policy callsettings.HandoverPolicy
-	// counted reports that the figures have the call as interrupted, so that its late answer is not counted.
+	// counted is true if the statistics already count the call as interrupted, so its late answer must not be counted.
 	counted bool
-	// since is when it was sent.
+	// since is when the INVOCATION was sent.
 	since backlog.Moment
-	span  *tracing.Span // nil if the call is not sampled
-	// copy is set when the call may be returned to the cluster or may get further pieces.
+	span  *tracing.Span // nil if the call is not traced
+	// copy is set if the call may be rerouted to another callee, or is a progressive call.
 	copy *deliveryCopy
 }
 
-// deliveryCopy is what is kept of a delivered call that may be returned to the cluster or may get
-// further pieces.
+// deliveryCopy is a copy of a delivered call. It is used to reroute the call if the callee declines it, or to build the
+// later INVOCATIONs of a progressive call.
 type deliveryCopy struct {
 	delivery cluster.Delivery
-	term     uint64 // with which the call was delivered, or 0
-	reroute  bool   // it may be returned to the cluster
+	term     uint64 // the election term in the INVOCATION, or 0
+	reroute  bool   // the call may still go to another callee
 	bytes    arena
 	memory   reservation
 }
 
-// dropCopy releases the copy. The call is not returned to the cluster after that, and gets no
-// further pieces.
+// dropCopy releases the copy of the call. Afterwards the call cannot be rerouted, and later messages of a progressive call
+// are dropped.
 func (i *invocation) dropCopy() {
 	i.copy.release()
 	i.copy = nil
@@ -93,7 +103,8 @@ func (cl *calleeSide) invocationID(caller cluster.Caller) wamp.ID {
 	return cl.searchInvocation(caller)
 }
 
-// searchInvocation returns the id of the invocation of a Caller that another module implements, or 0.
+// searchInvocation scans the open invocations for caller, and returns the id or 0. It is the fallback for Caller
+// implementations from other Go modules, which do not store the id.
 func (cl *calleeSide) searchInvocation(caller cluster.Caller) wamp.ID {
 	for id, inv := range cl.invocations.All() {
 		if inv.caller == caller {

@@ -24,9 +24,8 @@ func (cl *calleeSide) Quiescing() bool {
 	return cl.quiescing
 }
 
-// GoodbyeSent answers the open invocations after the router has sent GOODBYE, since the client's
-// answers are no longer read. Queued calls are returned to the cluster. It may be called from any
-// goroutine; Leave follows.
+// GoodbyeSent fails the open invocations after the router has sent GOODBYE, since the client's answers are no longer read.
+// Queued calls are returned to the cluster. It may be called from any goroutine; Leave follows.
 func (cl *calleeSide) GoodbyeSent() {
 	cl.mu.Lock()
 	cl.quiescing = true
@@ -36,7 +35,8 @@ func (cl *calleeSide) GoodbyeSent() {
 	cl.returnCalls(back)
 }
 
-// abandon removes all invocations and queued calls. Called with mu held.
+// takeAllCalls removes all invocations and queued calls. It returns the callers of the invocations, and the queued calls.
+// Called with mu held.
 func (cl *calleeSide) abandon() (lost []cluster.Caller, back []*queuedCall) {
 	for _, inv := range cl.invocations.Ascending() { // a fixed order keeps simulations reproducible
 		lost = append(lost, inv.caller)
@@ -58,8 +58,8 @@ func (cl *calleeSide) abandon() (lost []cluster.Caller, back []*queuedCall) {
 	return lost, back
 }
 
-// answerLost answers the callers of open invocations. suspect is the one whose call may have ended the
-// session, or nil.
+// answerLost reports to each caller in lost that the callee's session has ended. suspect is the caller whose call may have
+// caused that, or nil.
 func (cl *calleeSide) answerLost(lost []cluster.Caller, suspect cluster.Caller, why suspicion) {
 	for _, caller := range lost {
 		answer := failure(wamp.ErrCanceled, cl.withEndCause("the callee's session ended before it answered"))

@@ -5,7 +5,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Workloads returns what the registrations of the session work on. It may be called from any goroutine.
+// Workloads returns the open invocations, the concurrency limit and the recent call durations of each registration, by
+// registration id. It may be called from any goroutine.
 func (cl *calleeSide) Workloads() map[wamp.ID]departure.Workload {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -27,7 +28,7 @@ func (cl *calleeSide) Workloads() map[wamp.ID]departure.Workload {
 	return all
 }
 
-// finished counts the end of an invocation.
+// noteInvocationEnded decrements the count in Finishing, if reg has been unregistered.
 func (d *Dealer) finished(reg *registration) {
 	if reg.removed {
 		d.finishing.add(reg.id, -1)

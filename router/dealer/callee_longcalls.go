@@ -11,12 +11,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has what a handover needs to know about the calls of a callee. Except for the exported methods, its
+// This file records how long a callee's calls take, so that a handover can decide which calls to wait for. Its unexported
 // functions are called with mu held.
 
 var _ contract.SlowCallee = (*Client)(nil)
 
-// noteBegun records a call that is being delivered.
+// noteBegun adds a call that is being delivered to its registration's history. For a pattern registration, it also sets
+// inv.policy.
 func (cl *calleeSide) noteBegun(inv *invocation, d *cluster.Delivery) {
 	reg := inv.registration
 	if reg.match != wamp.Exact {
@@ -28,7 +29,7 @@ func (cl *calleeSide) noteBegun(inv *invocation, d *cluster.Delivery) {
 	reg.history.NoteBegun(inv.since, d.Timeout, cl.gap != nil)
 }
 
-// noteAnswered records that the callee has answered a call after some time.
+// noteAnswered adds an answered call and its duration to the registration's history.
 func (i *invocation) noteAnswered(took time.Duration, failed bool) {
 	h := i.registration.history
 	if h == nil || i.policy != callsettings.Wait {
@@ -37,7 +38,7 @@ func (i *invocation) noteAnswered(took time.Duration, failed bool) {
 	h.NoteAnswered(i.since, took, i.streamed && !failed)
 }
 
-// noteInterrupted records a call that has ended without an answer.
+// noteInterrupted adds a call that has ended without an answer to the registration's history.
 func (i *invocation) noteInterrupted() {
 	h := i.registration.history
 	if h != nil && i.policy == callsettings.Wait {
@@ -45,8 +46,8 @@ func (i *invocation) noteInterrupted() {
 	}
 }
 
-// policyOf returns the duringHandover of an invocation. For an exact registration it follows edits. The URI of a call
-// to a pattern is not kept, so such a call keeps the value with which it began.
+// policyOf returns the duringHandover setting that applies to inv. For an exact registration, that is the current value. For
+// a pattern, it is the value at delivery, because the called URI is not kept.
 func (cl *calleeSide) policyOf(inv *invocation) callsettings.HandoverPolicy {
 	reg := inv.registration
 	if reg.match != wamp.Exact {
@@ -55,7 +56,7 @@ func (cl *calleeSide) policyOf(inv *invocation) callsettings.HandoverPolicy {
 	return cl.dealer.realm.DuringHandover(reg.uri, reg.match, reg.uri)
 }
 
-// longCall describes an invocation of some age.
+// longCall returns the description of the invocation from which a handover decides whether to wait for it.
 func (i *invocation) longCall(id wamp.ID, age time.Duration) longcalls.Call {
 	reg := i.registration
 	return longcalls.Call{

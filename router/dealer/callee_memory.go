@@ -2,7 +2,8 @@ package dealer
 
 import "github.com/wamp-operator/wamp-operator/router/cluster"
 
-// reserve takes memory for a copy of a call at its callee, or returns a cluster.NoRoom.
+// reserve reserves memory for the callee's copy of a call, or returns a cluster.NoRoom. It charges the caller's budget if
+// the caller is on this router, and otherwise the callee's.
 func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, error) {
 	s := reservation{cl.memory, bytes + copyHead}
 	must := d.Must
@@ -16,8 +17,9 @@ func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, erro
 	} else {
 		room := s.budget.Take(s.bytes)
 		if room != nil {
-			// A tiny copy, like that of the details of a progressive call, takes less than the call would if it waited.
-			// A caller at another router cannot use the spare of its session here, so the callee's is used.
+			// Two kinds of copy may exceed the router's budget for calls. A tiny copy, such as the details of a progressive
+			// call, needs less memory than the call would need to wait. And a caller on another router has no allowance of
+			// spareBytes here, so it uses the callee's.
 			small := bytes <= copyHead || c == nil && s.budget.Used()+int64(s.bytes) <= spareBytes
 			if !small || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
 				return reservation{}, cluster.NoRoom{Waiter: room}

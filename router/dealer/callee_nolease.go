@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// refuseRegister answers a REGISTER with ERROR. The client packages learn from it whether their job has to wait for the
-// procedure: see refusals.NoLease.
+// refuseRegister answers a REGISTER with ERROR. If mayHaveLease is false, this project's client libraries also get the
+// detail refusals.NoLease, so that their background job does not wait for this procedure's lease.
 func (cl *calleeSide) refuseRegister(request wamp.ID, uri, sentence string, mayHaveLease bool) {
 	s := cl.session
 	if !mayHaveLease && s.RepeatsCalls() {

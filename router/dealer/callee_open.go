@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// CallRef identifies a call at its callee: by caller and request at the caller's own replica, and by replica
-// and number at another one.
+// CallRef identifies a call at its callee's router. Caller and Request are set if the caller is on the same router.
+// Otherwise Replica names the caller's router, and Number is the call's number there.
 type CallRef struct {
 	Caller, Request wamp.ID
 	Replica         string
@@ -32,7 +32,8 @@ func (cl *calleeSide) EachDelivery(f func(call CallRef, procedure string, runnin
 	}
 }
 
-// refOf returns the zero value for a call of the router itself, and for one whose caller has given up.
+// refOf returns the CallRef of a call. It returns the zero value if the router itself made the call, or if the caller has
+// given up.
 func refOf(caller cluster.Caller) CallRef {
 	switch c := caller.(type) {
 	case *call:

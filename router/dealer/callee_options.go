@@ -16,7 +16,7 @@ type registerOptions struct {
 	forwardTimeout bool
 	force          bool // force_reregister
 	concurrency    uint64
-	answer         *access.Answer // of the authorizer that allowed the REGISTER, if any
+	answer         *access.Answer // nil unless an authorizer allowed the REGISTER
 }
 
 // parseRegister reads REGISTER.Options. Unknown options are ignored, as the WAMP specification

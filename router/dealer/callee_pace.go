@@ -8,36 +8,39 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// WAMP has no flow control for one call. The only means to slow a stream down is not to read its callee,
-// which delays all that the callee sends. So results are buffered until their caller is far behind. Then
-// a callee without other work is read at the caller's speed, and any other one at leastPace. A caller that
-// is slower than that reaches the limit of its connection, and is dropped.
+// WAMP has no flow control for a single call. The only way to slow a stream down is to stop reading from its callee, which
+// delays all of the callee's messages. So results are buffered until their caller is far behind. Then a callee without other
+// work is read at the caller's speed, and a callee with other work at minReadRate. A caller that is slower than that rate
+// overflows its connection's buffer, and is disconnected.
 //
-// Renewals of a lease are no other work, but they arrive behind the results. So the callee is also read at leastPace
-// while a renewal is overdue.
+// Lease renewals do not count as other work, but they arrive behind the results on the same connection. So the callee is
+// also read at minReadRate while a renewal is overdue.
 
 const (
-	// leastPace is in bytes per second.
+	// minReadRate is the rate, in bytes per second, at which results for a slow caller are read from a callee that has other
+	// work.
 	leastPace = 32 << 20
-	// pacePoll is how often a callee that waits for a slow caller checks whether it has other work.
+	// pacePoll is the interval at which the router checks whether a callee that is paused for a slow caller has other work.
 	pacePoll = 10 * time.Millisecond
-	// activeFor is how long a callee is expected to send more requests after one during a stream.
+	// activeFor is how long a callee counts as having other work after it has sent a request during a stream.
 	activeFor = 10 * time.Second
-	// stallAfter is how long a caller may seem to read nothing. The buffers of TCP hide seconds of steady reading.
+	// stallAfter is the minimum wait for a slow caller before it counts as stalled. TCP buffers can hide seconds of steady
+	// reading.
 	stallAfter = 3 * time.Second
-	// stalled, as invocation.ahead, stands for a caller that was awaited in vain.
+	// stalled is the value of invocation.bytesAhead after a wait for the caller to read its results has timed out.
 	stalled = 1 << 30
 )
 
-// pacing is the state of a callee that streams. It belongs to the reading goroutine.
+// pacing is the flow control state of a callee that sends progressive results. Only the goroutine that reads the connection
+// uses it.
 type pacing struct {
-	requests    uint32 // Session.Requests at the last result
+	requests    uint32 // the value of Session.Requests at the last progressive result
 	activeUntil time.Time
 	due         time.Time // when the results so far would have been read at leastPace
 }
 
-// noteRequests records whether the callee has sent requests since its last result. Those before the
-// first result of a stream do not count.
+// noteRequests marks the callee as having other work if it has sent requests since its last progressive result. first is
+// true for a stream's first result; requests before that result are ignored.
 func (cl *calleeSide) noteRequests(first bool) {
 	if cl.pacing == nil {
 		cl.pacing = &pacing{}
@@ -50,8 +53,8 @@ func (cl *calleeSide) noteRequests(first bool) {
 	p.requests = requests
 }
 
-// pace slows a stream down after a result of the given size. ahead is what the callee has sent since the
-// caller last had room.
+// pace blocks the reading of the callee's connection after a progressive result of size bytes, if the caller is far behind.
+// ahead is the number of bytes that the stream has sent since the caller fell behind.
 func (cl *calleeSide) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	room := caller.Room()
 	if room == nil && ahead == 0 {
@@ -87,7 +90,7 @@ func (cl *calleeSide) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	}
 }
 
-// onlyStreams reports whether all work of the callee is this invocation, and others with slow callers.
+// onlyStreams reports whether the callee has no work besides invocation id and other streams with slow callers.
 func (cl *calleeSide) onlyStreams(id wamp.ID) bool {
 	if cl.whole.callsOpen.Load() > 0 || time.Now().Before(cl.pacing.activeUntil) {
 		return false

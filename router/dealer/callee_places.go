@@ -12,16 +12,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the callee's part of spec.queue. Package waiting decides which call is sent or refused.
+// This file implements the callee's part of spec.queue: a call that has ended for its caller keeps its place in the callee's
+// concurrency limit while the callee may still be working. Package waiting decides which call is sent or refused.
 
-// minPlaceTime is the least result of placeTime.
+// minAbandonTimeout is the minimum time for which an unanswered invocation counts against the concurrency limit after its
+// call has ended.
 const minPlaceTime = 30 * time.Second
 
-// keepsPlaces reports whether an interrupted call counts for the registration's limits until the callee has answered.
+// keepsPlaces reports whether an interrupted call counts against the registration's concurrency limits until the callee has
+// answered.
 func (r *registration) keepsPlaces() bool { return r.pool.Queue != nil && r.capacity() > 0 }
 
-// keepPlace interrupts an invocation whose caller has its answer, and abandons it instead of ending it.
-// Called with cl.mu held.
+// keepPlace interrupts an invocation whose call has ended, but leaves it open, so that it keeps its place in the callee's
+// concurrency limit. Called with cl.mu held.
 func (i *invocation) keepPlace(cl *calleeSide, id wamp.ID, reason string) {
 	if !i.killed {
 		i.killed = true
@@ -37,11 +40,11 @@ func (i *invocation) keepPlace(cl *calleeSide, id wamp.ID, reason string) {
 	i.span = nil
 }
 
-// placeTime returns how long an abandoned invocation keeps its place without an answer. It reports false if there is no
-// such bound. timeout is the declared one.
+// abandonTimeout returns how long an unanswered invocation counts against the concurrency limit after its call has ended. It
+// returns false if there is no such bound. timeout is the procedure's declared timeout.
 //
-// A callee that was not interrupted may work on, so only a declared timeout frees its place. That also ends the invocation,
-// and so must not happen while a handover would still wait for it.
+// A callee that was not interrupted may still be working, so there is a bound only if a timeout is declared. That bound is
+// at least finishWithin, because the invocation must not end while a handover would still wait for it.
 func (cl *calleeSide) placeTime(inv *invocation, timeout time.Duration) (time.Duration, bool) {
 	if inv.killed {
 		return max(minPlaceTime, timeout), true
@@ -50,9 +53,10 @@ func (cl *calleeSide) placeTime(inv *invocation, timeout time.Duration) (time.Du
 	return max(minPlaceTime, timeout, cl.dealer.realm.FinishWithin(reg.match, reg.uri)), timeout > 0
 }
 
-// watchPlace returns the timer that ends an abandoned invocation after its placeTime, or nil. Until then it does the work of
-// watchOverdue. One timer serves both, because the last failure can be due at the moment at which the place is freed, and
-// must be recorded first. Called with cl.mu held.
+// startAbandonTimer starts and returns the timer that ends an abandoned invocation after abandonTimeout, or returns nil if
+// there is no such timeout. Until then the timer also records failures for outlier detection, like watchOverdue. One timer
+// does both, because the last failure can be due just when the invocation ends, and must be recorded first. Called with
+// cl.mu held.
 func (cl *calleeSide) watchPlace(id wamp.ID, inv *invocation, reason string) *time.Timer {
 	reg := inv.registration
 	if !reg.keepsPlaces() {
@@ -63,7 +67,7 @@ func (cl *calleeSide) watchPlace(id wamp.ID, inv *invocation, reason string) *ti
 	if !bounded {
 		return nil
 	}
-	outcome := strings.Clone(reason) // it may belong to a frame
+	outcome := strings.Clone(reason) // reason may point into a read buffer
 	watched := inv.overdue && reg.watched && timeout > 0
 	left := kept
 	step := kept
@@ -96,8 +100,8 @@ func (cl *calleeSide) watchPlace(id wamp.ID, inv *invocation, reason string) *ti
 	return timer
 }
 
-// KeptPlaces returns an entry for each registration whose concurrency is used by calls that ended at least
-// view.KeptPlaceAge ago. The caller adds their services.
+// KeptPlaces returns an entry for each registration whose concurrency limit is partly used by calls that ended at least
+// view.KeptPlaceAge ago. It does not fill in the entries' services.
 func (d *Dealer) KeptPlaces() []view.KeptPlaces {
 	var all []view.KeptPlaces
 	for callee := range d.abandoned.all() {
@@ -106,7 +110,8 @@ func (d *Dealer) KeptPlaces() []view.KeptPlaces {
 	return all
 }
 
-// keptPlaces returns the session's part of Dealer.KeptPlaces.
+// keptPlaces returns, for each registration of the session, the calls that ended long ago but still count against its
+// concurrency limit.
 func (cl *calleeSide) keptPlaces() map[*registration]view.KeptPlaces {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

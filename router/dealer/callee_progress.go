@@ -7,9 +7,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// progress forwards a progressive YIELD (WAMP advanced profile, "Progressive Call Results"). One
-// that the caller did not request is ignored, since the final one follows. A caller that does not
-// read its results slows its callee down.
+// progress forwards a progressive YIELD (WAMP advanced profile, "Progressive Call Results"). If the caller did not ask for
+// progressive results, the YIELD is ignored, since a final result follows. A caller that does not read its results slows its
+// callee down.
 func (cl *calleeSide) progress(id wamp.ID) {
 	cl.mu.Lock()
 	inv := cl.invocations.Get(id)
@@ -38,8 +38,8 @@ func (cl *calleeSide) Continue(d *cluster.Delivery) error {
 	return err
 }
 
-// deliverPiece writes a further INVOCATION of a progressive call, or queues it behind the first
-// one. It returns found as false when the call is not at this callee.
+// deliverPiece writes a later INVOCATION of a progressive call, or queues it if the call is still queued. found is false if
+// the call is not at this callee.
 func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) {
 	if !cl.session.Open() {
 		return true, nil // the call ends with the session
@@ -51,7 +51,7 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 	cl.mu.Lock()
 	reg, at := cl.findQueued(d.Caller)
 	if reg != nil {
-		if err != nil { // the callee would not get all of it
+		if err != nil { // fail the whole call, since a part of it cannot be converted
 			w := cl.dequeue(d.Caller)
 			cl.mu.Unlock()
 			w.memory.release()
@@ -75,13 +75,13 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 	id, inv := cl.findInvocation(d.Caller)
 	if inv == nil || inv.copy == nil {
 		cl.mu.Unlock()
-		return inv != nil, nil // one that was interrupted gets no more
+		return inv != nil, nil // an interrupted call gets no further messages
 	}
 	caller := inv.caller
 	if err == nil {
 		err = cl.invokeNext(id, inv, payload, d.Flags)
 	}
-	if err != nil && isRefusal(err) { // the callee will not get the rest
+	if err != nil && isRefusal(err) { // the callee will never get the rest of the call
 		cl.killInvocation(id, inv, wamp.ErrCanceled)
 	}
 	cl.unlock(nil)
@@ -91,8 +91,8 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 	return true, nil
 }
 
-// invokeNext writes a piece under the id of its invocation, with the details of the first piece
-// except for progress. Called with mu held.
+// invokeNext writes a later INVOCATION of a progressive call. It repeats the id and the details of the first INVOCATION,
+// except for the detail progress. Called with mu held.
 func (cl *calleeSide) invokeNext(id wamp.ID, inv *invocation, payload wamp.Payload, flags cluster.CallFlags) error {
 	if inv == nil || inv.copy == nil {
 		return nil

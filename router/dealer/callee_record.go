@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 )
 
-// isSlow reports whether an invocation that the callee has had for a time is slow.
+// isSlow reports whether ran exceeds the latency target of the invocation's procedure, or view.SlowAfter if there is no
+// target.
 func (i *invocation) isSlow(ran time.Duration) bool {
 	switch {
 	case i.registration == nil:
@@ -20,7 +21,7 @@ func (i *invocation) isSlow(ran time.Duration) bool {
 	return ran > i.registration.served.figures.slowAfter()
 }
 
-// recordDelivery records that this callee had a call which ended with an error, or late. Called with mu held.
+// recordDelivery adds a failed or slow invocation to the call log, with the name of this callee. Called with mu held.
 func (cl *calleeSide) recordDelivery(inv *invocation, errorURI string) {
 	ref := refOf(inv.caller)
 	if ref == (CallRef{}) {

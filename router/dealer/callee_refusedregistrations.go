@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// maxRefusedRegistrations bounds the list of one realm.
+	// maxRefusedRegistrations is the maximum number of refused REGISTERs that are remembered for one realm.
 	maxRefusedRegistrations = 50
-	// A refused registration is listed for refusalLife. While it is repeated, its time advances every refusalRenewal, so
-	// that a callee in a loop causes few changes of a status.
+	// A refused REGISTER is reported for refusalTTL. If it is repeated, its timestamp is updated at most once per
+	// refusalRenewal, so that a callee in a retry loop causes few status updates.
 	refusalLife    = time.Hour
 	refusalRenewal = time.Minute
 )
@@ -26,8 +26,8 @@ type refusedRegistrations struct {
 	list []v1alpha1.RouterRefusedRegistration
 }
 
-// RefusedRegistrations returns the latest refused REGISTER of each declared procedure, the oldest first. The caller
-// adds their services.
+// RefusedRegistrations returns the latest refused REGISTER of each declared procedure, the oldest first. It does not fill in
+// the entries' services.
 func (d *Dealer) RefusedRegistrations() []v1alpha1.RouterRefusedRegistration {
 	refused := &d.log.refused
 	refused.mu.Lock()
@@ -37,7 +37,7 @@ func (d *Dealer) RefusedRegistrations() []v1alpha1.RouterRefusedRegistration {
 	return slices.Clone(refused.list)
 }
 
-// noteRefusedRegistration lists a refused REGISTER if its procedure is declared.
+// noteRefusedRegistration records a refused REGISTER for RefusedRegistrations, if its procedure is declared.
 func (cl *calleeSide) noteRefusedRegistration(match cluster.Match, uri, reason string) {
 	d := cl.dealer
 	if len(uri) > v1alpha1.MaxURILength || !d.isDeclared(uri) {

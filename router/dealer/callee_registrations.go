@@ -23,45 +23,55 @@ import (
 // registration is a procedure that the session has registered or is registering. The cluster may
 // route calls to it shortly before it confirms the registration.
 type registration struct {
-	declaredAs     wamp.ID // see Dealer.declaredID
-	id             wamp.ID // of this replica, held until the registration is removed
-	given          wamp.ID // the id that the client knows; 0 until confirmed
+	// declaredAs is the id of the declaration that applies; see Dealer.declaredID.
+	declaredAs wamp.ID
+	// id is the procedure's local id on this router. It stays reserved until the registration is removed.
+	id             wamp.ID
+	given          wamp.ID // the id sent in REGISTERED; 0 until then
 	uri            string
 	match          wamp.Match
 	answer         atomic.Pointer[access.Answer]
-	confirmed      bool                  // REGISTERED was written
-	requests       int                   // REGISTERs without an answer from the cluster
-	forwardTimeout bool                  // the callee enforces the timeouts of calls
-	discloseCaller bool                  // the callee requested the identity of callers,
-	anonymous      bool                  // and may no longer get it
-	asked          int                   // the concurrency that the callee requested; 0 is no limit
-	limit          int                   // the effective limit, see Dealer.concurrencyLimit
-	open           int                   // open invocations
-	invoked        uint32                // counts invocations
-	overdue        int                   // of these, those that have timed out
-	reports        bool                  // the cluster wants to know its load; see cluster.Delivery.Reports
-	awaited        bool                  // calls wait for its room; see Client.Room
-	awaitsOutput   bool                  // reportOutput is running
-	paused         bool                  // see Client.Pause
-	removed        bool                  // its open invocations count in Dealer.Finishing
-	failing        bool                  // it has answered no call since one timed out
-	silence        time.Duration         // how long it has had calls since then; see recordInterrupt
-	watched        bool                  // see cluster.Delivery.Watched
-	health         *cluster.CalleeHealth // nil until a call failed
-	unanswered     *unansweredCalls      // nil until a caller has given up, and after the next answer
-	answeredAt     backlog.Moment        // of its last answer while it was watched
-	served         *ServedCounts         // nil if the procedure is not declared
-	entry          *ServedCounts         // of its entry of spec.traffic; nil without that field
-	latest         departure.Durations   // of its last answered calls, other than streams
-	history        *longcalls.History    // nil until it has got a call
-	queue          []*queuedCall
-	queuedBytes    int
-	pool           *callsettings.Pool // never nil
-	instance       *instanceLoad      // nil without instanceConcurrency
-	usage          *routerUsage       // nil until its flows share time
+	confirmed      bool   // REGISTERED was written
+	requests       int    // REGISTERs without an answer from the cluster
+	forwardTimeout bool   // the callee enforces the timeouts of calls
+	discloseCaller bool   // the callee requested the identity of callers
+	anonymous      bool   // the callee lacks the permission to see who calls
+	asked          int    // the concurrency that the callee requested; 0 is no limit
+	limit          int    // the effective limit, see Dealer.concurrencyLimit
+	open           int    // open invocations
+	invoked        uint32 // total number of invocations
+	overdue        int    // open invocations that have timed out
+	// reportsLoad is true if Realm.Ended must be called whenever a call ends; see cluster.Delivery.Reports.
+	reports bool
+	// roomAwaited is true if the cluster must be notified once when the registration may accept more calls; see Client.Room.
+	awaited      bool
+	awaitsOutput bool // a goroutine is running reportWhenWritable
+	paused       bool // only the session's own calls are accepted; see Client.Pause
+	// removed is true once the registration has ended. Its open invocations are then counted in Dealer.Finishing.
+	removed bool
+	failing bool // the callee has answered no call since a call timed out
+	// silence adds up the time that timed-out calls have spent at a failing callee; see timeoutIsFailure.
+	silence time.Duration
+	watched bool                  // outlier detection applies; see cluster.Delivery.Watched
+	health  *cluster.CalleeHealth // outlier detection state; nil until a call has failed
+	// unanswered tracks the calls that callers have given up since the callee's last answer. It is nil if there are none.
+	unanswered *unansweredCalls
+	answeredAt backlog.Moment // time of the last answer; set only with outlier detection
+	served     *ServedCounts  // call statistics; nil if the procedure is not declared
+	// trafficCounts holds the statistics of the spec.traffic entry that matches the callee. It is nil without spec.traffic.
+	entry *ServedCounts
+	// recentDurations holds the durations of the last answered calls, other than streams.
+	latest      departure.Durations
+	history     *longcalls.History // call durations, for handovers; nil until the first call
+	queue       []*queuedCall
+	queuedBytes int
+	pool        *callsettings.Pool // overload settings; never nil
+	instance    *instanceLoad      // nil without instanceConcurrency
+	usage       *routerUsage       // nil unless queue.share is Time and queue.fairness is set
 }
 
-// registrationSize is what a registration takes in the dealer and in the index of its session, besides its URI.
+// registrationSize is the memory, in bytes, that a registration uses in the dealer and in its session's index, excluding its
+// URI.
 const registrationSize = 372
 
 // Register handles REGISTER.
@@ -129,15 +139,16 @@ func (cl *calleeSide) Register(m *wamp.Message) {
 	})
 }
 
-// beginRegister adds a registration before the cluster can route calls to it, and returns its id. It returns an
-// error when the session may not have another one.
+// beginRegister adds a provisional registration before the cluster can route calls to it, and returns its id. It returns an
+// error if the session is about to end or has reached a limit.
 func (cl *calleeSide) beginRegister(uri string, options *registerOptions) (wamp.ID, error) {
 	id := cl.dealer.realm.HoldProcedureID(options.match, uri)
 	defer cl.dealer.realm.ReleaseProcedureID(id)
 	return id, cl.addRegistration(id, uri, options)
 }
 
-// addRegistration implements beginRegister.
+// addRegistration counts a pending REGISTER for id, and creates the registration if it is new and the session's limits allow
+// it.
 func (cl *calleeSide) addRegistration(id wamp.ID, uri string, options *registerOptions) error {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -180,8 +191,8 @@ func (cl *calleeSide) applyOptions(r *registration, o *registerOptions) {
 	r.discloseCaller = o.discloseCaller
 }
 
-// finishRegister answers a REGISTER, and then checks the permission again, since the rules may have
-// changed.
+// finishRegister answers a REGISTER, and then checks the permission again, since the realm's permissions may have changed
+// meanwhile.
 func (cl *calleeSide) finishRegister(via *backlog.Via, id, request wamp.ID, reg *cluster.Registration, options *registerOptions, err error) {
 	defer cl.session.EndChange()
 	cl.registered(via, id, request, options, err)
@@ -193,7 +204,8 @@ func (cl *calleeSide) finishRegister(via *backlog.Via, id, request wamp.ID, reg 
 	}
 }
 
-// registered answers a REGISTER, and then writes the calls that were queued for it.
+// answerRegister sends REGISTERED, or ERROR if err is set. It then writes the calls that were queued for the registration,
+// or returns them to the cluster.
 func (cl *calleeSide) registered(via *backlog.Via, id, request wamp.ID, options *registerOptions, err error) {
 	cl.mu.Lock()
 	reg := cl.registrations[id]
@@ -273,12 +285,13 @@ func (cl *calleeSide) unregistered(id, request wamp.ID, err error) {
 	_ = send(cl.session, nil, wamp.Message{Type: wamp.Unregistered, Request: request})
 	cl.mu.Unlock()
 	cl.returnCalls(back)
-	if busy { // also in a pool, which has no handover of calls
+	// End the calls whose duringHandover is End. This also covers pools, which have no handover.
+	if busy {
 		cl.EndStreams(cl.Unfinished(id, time.Time{}).Ending, contract.EndedByPolicy)
 	}
 }
 
-// refusalOf returns what a client is told of an error of the cluster, or nil if the request gets no answer.
+// refusalOf converts an error of the cluster to the error for the client. It returns nil if the request must get no answer.
 func refusalOf(err error) *cluster.Error {
 	if errors.Is(err, contract.ErrQuiescing) {
 		return nil

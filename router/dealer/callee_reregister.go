@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// forceWait bounds how long a REGISTER waits for the removal of other callees. Their replica
-	// may have failed, which the cluster detects sooner.
+	// forceWait bounds how long a REGISTER with force_reregister waits for the removal of other callees. If their router has
+	// failed, the cluster detects that within this time.
 	forceWait = 3 * time.Second
-	// forceRemoveEvery is how often the removal is requested again: a callee whose REGISTERED is in
-	// transit cannot be removed yet.
+	// forceRemoveEvery is the interval at which force_reregister repeats its request to remove the other callees. A callee
+	// whose REGISTERED is in transit cannot be removed yet.
 	forceRemoveEvery = 100 * time.Millisecond
 	forcePoll        = 2 * time.Millisecond
 	// forceRetry is the time between two attempts to register.
@@ -56,7 +56,8 @@ func (cl *calleeSide) forceRegister(id, request wamp.ID, reg *cluster.Registrati
 			cl.finishRegister(nil, id, request, reg, options, err)
 			return
 		}
-		sleep(ctx, forceRetry) // the owner's list may change slightly later than this replica's
+		// The router that owns the procedure may see the removal slightly later than this router.
+		sleep(ctx, forceRetry)
 	}
 }
 
@@ -75,8 +76,8 @@ func refusedWith(err error, uri string) bool {
 	return errors.As(err, &refusal) && refusal.URI == uri
 }
 
-// removeOthers removes the callees that registered before the session, or all of them when the
-// session could not register. It returns when calls from this replica no longer go to them.
+// removeOthers removes the callees that registered before the session, or all callees if the session could not register. It
+// returns when this router no longer sends calls to them, or when ctx is done.
 func (cl *calleeSide) removeOthers(ctx context.Context, id wamp.ID, registered bool) {
 	reason := wamp.ErrProcedureAlreadyExists
 	if cl.session.Crossbar() {
@@ -102,7 +103,7 @@ func (cl *calleeSide) removeOthers(ctx context.Context, id wamp.ID, registered b
 // callee. When two sessions force their registration at once, the later one stays.
 func (cl *calleeSide) olderCallees(id wamp.ID) (others []wamp.ID, own bool) {
 	info, _ := cl.dealer.realm.Registration(id)
-	for _, c := range info.Callees { // in the order of their places
+	for _, c := range info.Callees { // in the order of registration
 		if c.Session == cl.session.ID {
 			return others, true
 		}

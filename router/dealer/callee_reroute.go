@@ -14,11 +14,12 @@ func (r *registration) mayDecline(callee *session.Session) bool {
 	return callee.Has(session.CalleeReroute) || r.pool.Reroute
 }
 
-// copyDelivery copies what may be needed after a call was delivered. Progressive calls stay with
-// their first callee, since no other one has the earlier pieces; only their details are copied. The
-// error is a cluster.NoRoom. A call from another replica would be sent back there and lose its
-// position in the order of its caller. So it is delivered without a copy when there is no memory, and
-// an unavailable callee is then the answer.
+// copyDelivery copies a call that is being delivered, so that it can be rerouted or continued. Of a progressive call, only
+// the details are copied: it stays with its first callee, since no other callee has received its earlier messages.
+//
+// Without memory for the copy, the error is a cluster.NoRoom. For a reroutable call from another router, both results are
+// nil instead, because sending the call back would break the order of its caller's calls. That call is delivered without a
+// copy, so a wamp.error.unavailable from the callee reaches the caller.
 func (cl *calleeSide) copyDelivery(reg *registration, d *cluster.Delivery, term uint64) (*deliveryCopy, error) {
 	reroute := reg.mayDecline(cl.session) && d.Flags&cluster.Progress == 0
 	size := len(d.URI) + len(d.Details.Raw)
@@ -46,13 +47,14 @@ func (cl *calleeSide) copyDelivery(reg *registration, d *cluster.Delivery, term 
 	k.bytes = k.bytes[:0]
 	k.delivery.Details.Raw = k.bytes.copy(d.Details.Raw)
 	if k.reroute {
-		k.delivery.Payload = k.bytes.copyPayload(d.Payload) // not converted, which could make it too large for a link
+		// Keep the caller's serialization: a converted payload could be too large for a link between routers.
+		k.delivery.Payload = k.bytes.copyPayload(d.Payload)
 	}
 	return k, nil
 }
 
-// deliveryCopies recycles the copies of calls that have ended. Copies that were returned to the
-// cluster belong to it.
+// deliveryCopies recycles the copies of calls that have ended. The copy of a rerouted call is not recycled, since the
+// cluster then owns it.
 var deliveryCopies = sync.Pool{New: func() any { return new(deliveryCopy) }}
 
 func (k *deliveryCopy) release() {
@@ -75,17 +77,16 @@ func (cl *calleeSide) detach(d *cluster.Delivery) {
 	}
 }
 
-// reroute returns a call to the cluster that this callee answered with wamp.error.unavailable (WAMP
-// advanced profile, "Call Re-Routing").
+// reroute passes a call back to the cluster after this callee has answered it with wamp.error.unavailable (WAMP advanced
+// profile, "Call Re-Routing").
 func (cl *calleeSide) reroute(k *deliveryCopy) {
 	cl.dealer.counts.rerouted.Add(1)
 	cl.dealer.realm.Reroute(&k.delivery)
 	k.memory.release()
 }
 
-// returnCalls returns the queued calls of a registration that has ended to the cluster, which can
-// send them to another callee. Progressive calls are canceled instead, since further pieces may be
-// in transit to this callee.
+// returnCalls passes undelivered calls back to the cluster, which can send them to another callee. Progressive calls are
+// canceled instead, since their later messages may be in transit to this callee.
 func (cl *calleeSide) returnCalls(queue []*queuedCall) {
 	for _, w := range queue {
 		cl.detach(&w.delivery)

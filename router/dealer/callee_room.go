@@ -7,12 +7,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Calls wait in the cluster. This file has what the cluster asks callees about them.
+// Calls that wait for a callee are queued in package cluster. This file reports to the cluster how many more calls a callee
+// can accept.
 
 var _ contract.Callee = (*Client)(nil)
 
-// Room returns how many more calls a registration takes now, or 0 and the error that Deliver would
-// return. Realm.Ended is called once when there may be more. It may be called from any goroutine.
+// Room returns how many more calls a registration can accept now, or 0 and the error that Deliver would return. Afterwards,
+// Realm.Ended is called once when that number may have grown. Room may be called from any goroutine.
 func (cl *calleeSide) Room(registration wamp.ID) (int, error) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -36,10 +37,10 @@ func (cl *calleeSide) Room(registration wamp.ID) (int, error) {
 	return reg.room(), nil
 }
 
-// room returns what the limits leave for further calls.
+// room returns how many more calls both the registration's concurrency limit and instanceConcurrency allow.
 func (r *registration) room() int { return min(r.ownRoom(), r.sharedRoom()) }
 
-// ownRoom returns what the registration's own concurrency leaves.
+// ownRoom returns how many more calls the registration's own concurrency limit allows, or waiting.Unlimited.
 func (r *registration) ownRoom() int {
 	if r.limit == 0 {
 		return waiting.Unlimited
@@ -47,7 +48,8 @@ func (r *registration) ownRoom() int {
 	return r.limit - r.open - len(r.queue)
 }
 
-// reportOutput reports to the cluster when the connection is no longer full.
+// reportWhenWritable waits until the connection's send buffer is no longer full, and then notifies the cluster that reg can
+// accept calls.
 func (cl *calleeSide) reportOutput(reg *registration) {
 	if cl.session.WaitRoom(cl.session.Context()) != nil {
 		return
@@ -58,8 +60,9 @@ func (cl *calleeSide) reportOutput(reg *registration) {
 	cl.unlock(nil)
 }
 
-// Pause sets whether a registration takes no calls, except those of its own session. It stays listed:
-// calls wait for it, or go to others where the policy allows that. It may be called from any goroutine.
+// Pause pauses or resumes a registration. A paused registration accepts only the calls of its own session. It stays
+// registered: other calls wait for it, or go to other callees if the invocation policy allows that. Pause may be called from
+// any goroutine.
 func (cl *calleeSide) Pause(registration wamp.ID, paused bool) {
 	cl.mu.Lock()
 	reg := cl.registrations[registration]

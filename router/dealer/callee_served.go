@@ -10,19 +10,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// ServedCounts count the calls that one callee of a declared procedure had.
+// ServedCounts holds the statistics of the calls that were delivered to one callee of a declared procedure, or to the
+// callees of one spec.traffic entry.
 type ServedCounts struct {
 	Times    latency.Histogram // from INVOCATION to the answer, or until the call was interrupted
-	Failed   atomic.Uint64     // calls that it answered with ERROR
+	Failed   atomic.Uint64     // calls that the callee answered with ERROR
 	TimedOut atomic.Uint64     // calls that were interrupted because of their timeout
-	// Succeeded counts the calls with a result, and only for an entry of spec.traffic.
+	// Succeeded counts the calls that returned a result. It is updated only in the statistics of a spec.traffic entry.
 	Succeeded atomic.Uint64
 
-	figures *Figures         // of the procedure; nil in the counts of an entry of spec.traffic
-	recent  view.RecentCount // of the calls in Times; the callee's mu guards it
+	// figures holds the statistics of the whole procedure. It is nil in the counts of a spec.traffic entry.
+	figures *Figures
+	// recent counts the recent calls among those in Times. The callee's mu guards it.
+	recent view.RecentCount
 }
 
-// measure starts or ends counting when the procedure is declared or no longer is.
+// updateServedCounts creates r.served if id is a declared procedure, and clears it otherwise. Existing counts are kept.
 func (r *registration) measure(d *Dealer, id wamp.ID) {
 	all := d.figures.Load()
 	declared := all != nil && all.byID[id] != nil
@@ -36,8 +39,8 @@ func (r *registration) measure(d *Dealer, id wamp.ID) {
 	}
 }
 
-// answered counts an answer. It returns how long the callee had the call, or 0 if that is not
-// known. Called with mu held.
+// countAnswered adds the callee's final answer to the statistics. It returns the time since the INVOCATION, or 0 if that is
+// unknown or the call is already counted. Called with mu held.
 func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
 	if i.since == 0 || i.counted {
 		return 0
@@ -56,7 +59,7 @@ func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
 	return d
 }
 
-// observe counts a call for its callee, and returns how long the callee had it.
+// observe adds the call to the callee's ServedCounts, and returns the time since the INVOCATION.
 func (i *invocation) observe(via *backlog.Via, failed bool) time.Duration {
 	d := max(1, time.Duration(via.Now()-i.since))
 	i.registration.served.Times.Observe(d)
@@ -67,7 +70,7 @@ func (i *invocation) observe(via *backlog.Via, failed bool) time.Duration {
 	return d
 }
 
-// interrupted counts a call that ends without an answer. Called with mu held.
+// countInterrupted adds a call that ends without an answer to the statistics. Called with mu held.
 func (i *invocation) interrupted(reason string) {
 	i.noteInterrupted()
 	if i.since == 0 || i.registration.served == nil {
@@ -79,8 +82,8 @@ func (i *invocation) interrupted(reason string) {
 	}
 }
 
-// Served returns what a registration of the session had. It is nil if there is no such registration,
-// or its procedure is not declared.
+// Served returns the call statistics of one of the session's registrations. It returns nil if there is no such registration,
+// or if its procedure is not declared.
 func (cl *calleeSide) Served(registration wamp.ID) *ServedCounts {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

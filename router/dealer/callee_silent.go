@@ -9,9 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The methods here are for a callee that has gone silent. They may be called from any goroutine.
+// The methods in this file detect and handle a callee that has stopped responding. They may be called from any goroutine.
 
-// SilenceLimits returns the strictest limits that are declared for the registrations of the session.
+// SilenceLimits returns the strictest liveness limits that declared contains for the session's confirmed registrations.
 func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limits liveness.Limits) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -23,7 +23,7 @@ func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limit
 	}
 	figures := cl.dealer.figures.Load()
 	covered := figures != nil && len(figures.covering) > 0
-	if !covered && len(declared) < len(cl.registrations) { // either can be very large
+	if !covered && len(declared) < len(cl.registrations) { // iterate over the smaller map; either can be very large
 		for id := range declared {
 			add(id)
 		}
@@ -35,9 +35,9 @@ func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limit
 	return limits
 }
 
-// GiveUpCalls reports open invocations as lost, so that their callers send them to another callee. It does
-// so for the registrations that canResend selects. Calls that would fail instead stay open, since the callee
-// may still answer. A late answer to the others is dropped.
+// GiveUpCalls reports the open invocations of the registrations that canResend selects as lost, so that the callers' routers
+// send them to another callee. Late answers to them are dropped. Calls that cannot be resent stay open, since the callee may
+// still answer.
 func (cl *calleeSide) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 	var lost []cluster.Caller
 	cl.mu.Lock()
@@ -65,7 +65,7 @@ func (cl *calleeSide) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 	}
 }
 
-// CanGiveUpCalls reports whether GiveUpCalls would find a call.
+// CanGiveUpCalls reports whether the session has an open invocation that GiveUpCalls would have resent to another callee.
 func (cl *calleeSide) CanGiveUpCalls(canResend func(registration wamp.ID) bool) bool {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -113,7 +113,8 @@ func (cl *calleeSide) Drop(why string) {
 
 var _ contract.Doubtable = (*Client)(nil)
 
-// SetLivenessDoubt sets what follows if the session leaves its current ping unanswered. It implements contract.Doubtable.
+// SetLivenessDoubt sets the action to take if the session does not answer its current ping. It implements
+// contract.Suspectable.
 func (cl *calleeSide) SetLivenessDoubt(d liveness.Doubt) {
 	conn := cl.session.Liveness()
 	if conn != nil {

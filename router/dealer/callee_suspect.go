@@ -9,10 +9,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// sizeClass returns the binary logarithm of a size, which fits into the padding of an invocation.
+// sizeClass returns the bit length of a size. Unlike the size, it fits into the padding of the struct invocation.
 func sizeClass(bytes int) uint8 { return uint8(bits.Len(uint(bytes))) }
 
-// findSuspect returns the open invocation that may have ended the session, or nil. Called with mu held.
+// findSuspect returns the caller of the open invocation that may have crashed or disconnected the callee, and the reason to
+// think so. It returns nil if there is none. Called with mu held.
 func (cl *calleeSide) findSuspect() (cluster.Caller, suspicion) {
 	var oldest, largest invocation
 	var oldestID wamp.ID
@@ -34,7 +35,8 @@ func (cl *calleeSide) findSuspect() (cluster.Caller, suspicion) {
 	return nil, ""
 }
 
-// deliveredWithin reports false for a procedure that is not declared. Its calls are never sent again.
+// deliveredWithin reports whether the INVOCATION was sent at most d ago. It always returns false for an undeclared
+// procedure, whose calls are never resent.
 func (i *invocation) deliveredWithin(d time.Duration) bool {
 	return i.since != 0 && i.registration.served != nil && time.Duration(backlog.Now()-i.since) <= d
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// traceInvocation begins the span of an invocation, and returns its details with the context.
+// traceInvocation starts the span of an invocation, and returns details with the span's trace context.
 func (cl *calleeSide) traceInvocation(inv *invocation, d *cluster.Delivery, details wamp.Dict) wamp.Dict {
 	key, parent := traceOf(details)
 	inv.span = cl.dealer.tracerFor(details).Invocation(parent, cl.dealer.name, calledURI(inv.registration, d))
@@ -19,7 +19,7 @@ func (cl *calleeSide) traceInvocation(inv *invocation, d *cluster.Delivery, deta
 	return withTrace(formatToExtend(cl.session, details), details, key, inv.span.Context())
 }
 
-// calledURI returns a copy of the procedure that was called.
+// calledURI returns a copy of the URI that was called.
 func calledURI(reg *registration, d *cluster.Delivery) string {
 	return strings.Clone(cmp.Or(d.URI, reg.uri))
 }

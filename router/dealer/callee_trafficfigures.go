@@ -15,40 +15,43 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A service may list thousands of procedures and dozens of entries. So a procedure gets counts for an entry only when a
-// callee of that entry registers it, and a service has room for a limited number of such counts. Further callees count in
-// the remainder of their service.
+// A service may list thousands of procedures and dozens of spec.traffic entries. So a procedure gets a ServedCounts for an
+// entry only when a callee of that entry registers it, and each service has a quota of such ServedCounts. Beyond the quota,
+// calls are counted by entry for the service as a whole, in its "remainder".
 const (
-	// leastCounts is enough for ten procedures with all entries that spec.traffic may have.
+	// baseCountsQuota is the fixed part of a service's quota of ServedCounts. It is enough for ten procedures with the
+	// maximum number of spec.traffic entries.
 	leastCounts = 650
-	// countsPerProcedure is the further room for each procedure.
+	// countsPerProcedure is the amount by which each procedure raises its service's quota of ServedCounts.
 	countsPerProcedure = 4
 )
 
-// trafficFigures count the calls of a declared procedure at the callees here, by entry of spec.traffic. An entry keeps
-// its counts while its instances stay the same, also when callees leave or its percent changes.
+// trafficFigures counts the calls of a declared procedure at this router's callees, by spec.traffic entry. An entry keeps
+// its counts as long as its field instances is unchanged, even if callees leave or its percentage changes.
 type trafficFigures struct {
 	group *trafficGroup
 	own   *countsByEntry
 }
 
-// trafficGroup is what the procedures with the same spec.traffic share.
+// trafficGroup holds the state that all procedures with the same spec.traffic share.
 type trafficGroup struct {
 	traffic *registry.Traffic
-	// entries has the instances of each entry, and "" for the callees that match none.
+	// entries lists the field instances of each spec.traffic entry, and "" for the callees that match no entry.
 	entries []string
-	// room is how many more counts of their own the procedures may get.
+	// quota is how many more ServedCounts may be allocated for individual procedures of the group.
 	room      atomic.Int64
 	remainder *countsByEntry
 }
 
-// countsByEntry has counts by the instances of an entry. It is safe for concurrent use.
+// countsByEntry maps the field instances of a spec.traffic entry to that entry's call statistics. It is safe for concurrent
+// use.
 type countsByEntry struct {
 	mu     sync.Mutex
 	counts map[string]*ServedCounts
 }
 
-// get returns the counts of an entry. If there are none, it adds them if mayAdd allows that, and otherwise returns nil.
+// get returns the counts of a spec.traffic entry. Missing counts are created if mayAdd returns true; otherwise get returns
+// nil.
 func (c *countsByEntry) get(entry string, mayAdd func() bool) *ServedCounts {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,7 +64,7 @@ func (c *countsByEntry) get(entry string, mayAdd func() bool) *ServedCounts {
 	return c.counts[entry]
 }
 
-// keep removes the counts of all other entries, and returns how many are left.
+// keep deletes the counts whose key is not in entries, and returns how many are left.
 func (c *countsByEntry) keep(entries []string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -79,7 +82,7 @@ func (c *countsByEntry) hasCalls() bool {
 	return took.Count > 0
 }
 
-// noCounts stands for the counts of an entry that has had no callee. It is never modified.
+// noCounts is the zero value that is reported for a spec.traffic entry that has never had a callee. It is never modified.
 var noCounts ServedCounts
 
 func (c *countsByEntry) each(entries []string, yield func(string, *ServedCounts) bool) {
@@ -91,8 +94,9 @@ func (c *countsByEntry) each(entries []string, yield func(string, *ServedCounts)
 	}
 }
 
-// SetTraffic sets spec.traffic of the declared procedures, by registration id. Procedures with the same pointer share
-// their room for counts, and a remainder. When it reports a change, call ApplyDeclared for every session of the realm.
+// SetTraffic sets spec.traffic of the declared procedures, by registration id. Procedures with the same pointer share a
+// quota of counters, and the overflow counters of TrafficRemainder. If it reports a change, call ApplyDeclared for every
+// session of the realm.
 func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed bool) {
 	var before map[wamp.ID]*trafficFigures
 	last := d.traffic.Load()
@@ -149,8 +153,8 @@ func (d *Dealer) trafficOf(id wamp.ID) *trafficFigures {
 	return nil
 }
 
-// TrafficCounts yields the counts of a declared procedure by the instances of each entry of spec.traffic, and with ""
-// those of the callees that match no entry. Failed includes calls that were lost with their callee.
+// TrafficCounts yields the call statistics of a declared procedure for each spec.traffic entry. The key is the entry's field
+// instances, or "" for the callees that match no entry. Failed includes calls that were lost with their callee.
 func (d *Dealer) TrafficCounts(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 	return func(yield func(string, *ServedCounts) bool) {
 		figures := d.trafficOf(id)
@@ -160,14 +164,15 @@ func (d *Dealer) TrafficCounts(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 	}
 }
 
-// HasTrafficCalls reports whether TrafficCounts has a call. It looks only at the entries that have had a callee, since it is
-// called for each procedure of a service.
+// HasTrafficCalls reports whether TrafficCounts has counted any call of procedure id. It is called for each procedure of a
+// service, so it saves time by skipping the entries that have never had a callee.
 func (d *Dealer) HasTrafficCalls(id wamp.ID) bool {
 	figures := d.trafficOf(id)
 	return figures != nil && figures.own.hasCalls()
 }
 
-// TrafficRemainder is TrafficCounts for the calls that the service of a procedure could not count by procedure.
+// TrafficRemainder is like TrafficCounts, but yields the overflow counters of the procedure's service. They count the calls
+// of procedures that got no counters of their own because the service's quota was used up.
 func (d *Dealer) TrafficRemainder(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 	return func(yield func(string, *ServedCounts) bool) {
 		figures := d.trafficOf(id)
@@ -177,7 +182,8 @@ func (d *Dealer) TrafficRemainder(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 	}
 }
 
-// entryCounts returns the counts of the entry that applies to this session, or nil.
+// entryCounts returns the counters of procedure id for the spec.traffic entry that matches this session, or nil without
+// spec.traffic.
 func (cl *calleeSide) entryCounts(id wamp.ID) *ServedCounts {
 	figures := cl.dealer.trafficOf(id)
 	if figures == nil {
@@ -197,7 +203,8 @@ func (cl *calleeSide) entryCounts(id wamp.ID) *ServedCounts {
 	return group.remainder.get(entry, func() bool { return true })
 }
 
-// countForEntry counts a call that has ended, unless it was counted when it timed out. Called with mu held.
+// countForEntry adds an ended call to the statistics of its spec.traffic entry, unless the call was counted when it timed
+// out. Called with mu held.
 func (i *invocation) countForEntry(took time.Duration, failed bool) {
 	entry := i.registration.entry
 	if entry == nil || i.overdue || i.addressed {
@@ -211,7 +218,8 @@ func (i *invocation) countForEntry(took time.Duration, failed bool) {
 	}
 }
 
-// countTimeoutForEntry counts a timeout at once, because a frozen callee never answers. Called with mu held.
+// countTimeoutForEntry adds a timeout to the statistics of the call's spec.traffic entry. That cannot wait for the answer,
+// because a frozen callee never answers. Called with mu held.
 func (i *invocation) countTimeoutForEntry() {
 	entry := i.registration.entry
 	if entry != nil && !i.addressed {

@@ -6,22 +6,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// Callers may give up before the declared timeout, so that no call of a hung callee ever reaches it. Therefore the times
-// for which a registration had such calls add up, until its session answers any call. Once the sum reaches the timeout,
-// each of those calls is a failure. Calls that overlap count their common time once, and time without a call does not count.
-// Nor does a call whose handler seems to wait for a call of its own: the outage of one service must not eject its callers.
-// The methods here are called with connection.mu held.
+// Callers may give up before the declared timeout, so that outlier detection would never see a hung callee time out.
+// Therefore the time that such calls have spent at a registration is added up, until its session answers any call. Once the
+// sum reaches the timeout, each of those calls counts as a failure. Time in which calls overlap counts once, and time
+// without a call does not count.
+//
+// A call is ignored if its handler seems to wait for a nested call: the outage of one service must not eject the services
+// that call it. The methods in this file are called with connection.mu held.
 
-// minPatience is how long a callee must have had a call for it to count. A healthy callee may be too slow for
-// a caller that gives up sooner.
+// minUnansweredAge is how long a call must have been at its callee for a caller's giving up to count against the callee.
+// Even a healthy callee may be too slow for a caller that gives up sooner.
 const minPatience = 3 * time.Second
 
-// unansweredCalls are the calls that were given up since the last answer of a session.
+// unansweredCalls tracks the calls of a registration that callers have given up since the callee's last answer.
 type unansweredCalls struct {
-	period uint32 // see cluster.CalleeHealth
-	// pending is how many of them are not yet recorded as failures.
+	period uint32 // the value of CalleeHealth.Period when the calls were delivered
+	// pending is the number of unanswered calls that are not yet recorded as failures.
 	pending int
-	// total is the time for which the callee had at least one of them, and until is the end of that time.
+	// total is the time during which at least one unanswered call was open, and until is when the last of these calls ended.
 	total time.Duration
 	until backlog.Moment
 }
@@ -31,7 +33,7 @@ func (r *registration) noteAnswer() {
 	r.answeredAt = backlog.Now()
 }
 
-// lastAnswer returns when the session last answered a call of any watched registration.
+// lastAnswer returns when the session last answered a call of any registration with outlier detection.
 func (cl *calleeSide) lastAnswer() (at backlog.Moment) {
 	for _, r := range cl.registrations {
 		at = max(at, r.answeredAt)
@@ -39,8 +41,8 @@ func (cl *calleeSide) lastAnswer() (at backlog.Moment) {
 	return at
 }
 
-// countUnanswered adds an invocation that has ended without an answer, and returns how many failures are to be recorded now.
-// failed reports that the invocation is a failure by itself.
+// countUnanswered records an invocation that has ended without an answer, and returns how many failures to report to outlier
+// detection now. failed is true if inv alone already counts as a failure.
 func (cl *calleeSide) countUnanswered(inv *invocation, timeout time.Duration, failed bool) (failures int) {
 	if failed {
 		failures = 1

@@ -5,14 +5,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// afterUnlock is the work that has to wait until mu is released. It is empty while mu is free: a function
-// that may have called ends, dispatch or endInvocation releases mu with unlock.
+// afterUnlock is the work that has to wait until mu is released. It must be empty while mu is free. So a function that may
+// have called noteLoadChange, dispatch or endInvocation releases mu with calleeSide.unlock, which does the work.
 type afterUnlock struct {
-	ended     []wamp.ID        // the registrations that ends has noted
+	ended     []wamp.ID        // the registrations to pass to Realm.Ended
 	unwritten []failedDelivery // the calls that dispatch could not write
 }
 
-// take returns the work and clears it. a may be nil.
+// take returns the pending work and clears it. a may be nil.
 func (a *afterUnlock) take() (work afterUnlock) {
 	if a != nil {
 		work = *a
@@ -21,7 +21,7 @@ func (a *afterUnlock) take() (work afterUnlock) {
 	return work
 }
 
-// deferred returns the work for unlock, to add to it. Called with mu held.
+// ensureAfterUnlock returns the list of work to do once mu is released, and creates it if necessary. Called with mu held.
 func (cl *calleeSide) deferred() *afterUnlock {
 	if cl.after == nil {
 		cl.after = &afterUnlock{}
@@ -29,7 +29,8 @@ func (cl *calleeSide) deferred() *afterUnlock {
 	return cl.after
 }
 
-// ends notes that a registration has less to do, or may do more, for unlock to report it. Called with mu held.
+// noteLoadChange records that reg may be able to accept more calls. If the cluster needs to know, unlock notifies it. Called
+// with mu held.
 func (cl *calleeSide) ends(reg *registration) {
 	if reg.reports || reg.awaited || reg.instance != nil {
 		reg.awaited = false
@@ -38,8 +39,8 @@ func (cl *calleeSide) ends(reg *registration) {
 	}
 }
 
-// unlock releases mu, reports to the cluster what ends noted, and answers the calls that dispatch could not write.
-// Via is where the message at hand came in, or nil.
+// unlock releases mu. It then reports changes of load to the cluster, and answers the queued calls that could not be
+// written. via is the connection on which the current message arrived, or nil.
 func (cl *calleeSide) unlock(via *backlog.Via) {
 	after := cl.after.take()
 	cl.mu.Unlock()

@@ -10,17 +10,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// routerUsage counts the invocations of a registration by the routers of their callers, for queue.share: Time with
-// fairness. The callee's lock guards it.
+// routerUsage counts the invocations of a registration by the router of their caller. It is used if queue.share is Time and
+// queue.fairness is set. The callee's mu guards it.
 type routerUsage struct {
 	byRouter map[string]*contract.Usage
-	// byInvocation has the value of byRouter in which each open invocation counts.
+	// byInvocation maps the id of each open invocation to the entry of byRouter that counts it.
 	byInvocation map[wamp.ID]*contract.Usage
-	// last is the latest contract.Usage.Last of any router.
+	// last is the duration of the invocation that ended most recently, from any router.
 	last time.Duration
 }
 
-// beginUsage counts an invocation, if the declaration needs that.
+// beginUsage counts a new invocation for its caller's router, if queue.share is Time and queue.fairness is set.
 func (r *registration) beginUsage(id wamp.ID, caller cluster.Caller) {
 	if !r.pool.SharesTime() || r.pool.Queue.Fairness.By == "" {
 		return
@@ -41,7 +41,7 @@ func (r *registration) beginUsage(id wamp.ID, caller cluster.Caller) {
 	r.usage.byInvocation[id] = usage
 }
 
-// end undoes beginUsage. u may be nil.
+// end removes an invocation from its router's count of open calls, and records its duration. u may be nil.
 func (u *routerUsage) end(id wamp.ID, inv *invocation) {
 	if u == nil || u.byInvocation[id] == nil {
 		return
@@ -68,9 +68,9 @@ func (cl *calleeSide) Usage(registration wamp.ID, router string) (usage contract
 	return usage
 }
 
-// withholdRoom keeps unlock from reporting the place of an answered invocation whose flows share time. If it reports true,
-// Realm.Ended must follow the answer. Otherwise the caller's router would assign the place while it still
-// counts it as held by that caller. Called with mu held.
+// postponeLoadReport keeps unlock from reporting the end of inv to the cluster, if the registration tracks usage by router.
+// If it returns true, call Realm.Ended after sending the answer. In the opposite order, the caller's router would assign the
+// freed place in the concurrency limit while it still counts the place as used by that caller. Called with mu held.
 func (cl *calleeSide) withholdRoom(inv *invocation) bool {
 	reg := inv.registration
 	if reg == nil || reg.usage == nil || cl.after == nil {

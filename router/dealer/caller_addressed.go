@@ -9,12 +9,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the dealer's part of a call that names its callee. See package addressed.
+// This file handles calls whose caller chooses the callee by its session id. See package addressed.
 
-// address stores the callee that a CALL names. It reports false if it has refused the call.
+// setAddressee stores in c the session id of the callee that the CALL's options name. If the option is invalid or not
+// permitted, it refuses the call and returns false.
 func (cl *callerSide) address(c *call, m *wamp.Message) bool {
 	session, _ := m.Dict.Uint(addressed.Option)
-	if session == 0 || wamp.ID(session) > wamp.MaxID { // also null, since the call would reach a callee that was not meant
+	// Refuse null too: ignoring the option would send the call to an unintended callee.
+	if session == 0 || wamp.ID(session) > wamp.MaxID {
 		cl.refuseCall(m.Request, wamp.ErrInvalidArgument, "option "+addressed.Option+" must be the id of a session")
 		return false
 	}
@@ -27,7 +29,8 @@ func (cl *callerSide) address(c *call, m *wamp.Message) bool {
 		c.extras = &callExtras{}
 	}
 	c.extras.addressee = wamp.ID(session)
-	cl.call.Flags |= cluster.LastAttempt // so the callee's router keeps the call when the callee goes silent
+	// This flag keeps the callee's router from giving the call up for a resend if the callee stops responding.
+	cl.call.Flags |= cluster.LastAttempt
 	return true
 }
 
@@ -46,8 +49,9 @@ func (c *call) Addressee() wamp.ID {
 // AddresseeWithdrawn implements contract.Caller.
 func (c *call) AddresseeWithdrawn() { c.extras.addresseeWithdrawn.Store(true) }
 
-// answerFind answers a call of addressed.FindProcedure. Its errors take the place of the refusal of a call, so they have the
-// same mark, and a minority sends the caller away.
+// answerFind answers a call of addressed.FindProcedure, which looks up callees before they are called. A failed lookup is
+// treated like a refused call: the error is marked as not executed, and a router without a majority sends the client to
+// another router.
 func (c *call) answerFind(result wamp.Payload, err error) {
 	refusal, refused := errors.AsType[*cluster.Error](err)
 	if !refused {

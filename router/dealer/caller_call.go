@@ -12,19 +12,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// call is one CALL of a client. It receives the answers.
+// call is the state of one CALL of a client. It implements cluster.Caller, and sends the answers to the client.
 type call struct {
 	callTracker
 	client  *callerSide
 	request wamp.ID
-	rules   *auth.Realm // that allowed it
-	grant   *callGrant  // nil unless an authorizer allowed it
+	rules   *auth.Realm // the realm's permissions when the call began
+	grant   *callGrant  // nil unless an authorizer allowed the call
 	extras  *callExtras
-	figures *Figures // nil if the procedure is not declared
-	// since is 0 for a call of a meta procedure, which is not measured.
+	figures *Figures // call statistics; nil if the procedure is not declared
+	// since is when the call began. It is 0 for a call of a meta procedure, which is not measured.
 	since backlog.Moment
-	// uri is the beginning of the called URI. A call without one is not recorded. Of the calls of meta procedures,
-	// only those about a lease have one.
+	// uri is the called URI, truncated for the call log. If it is empty, the call is not logged. It is empty for meta
+	// procedures, except for the lease procedures.
 	uri string
 }
 
@@ -75,7 +75,8 @@ func (c *call) Answer(a *cluster.Answer) {
 // finish sends RESULT or ERROR.
 func (c *call) finish(a *cluster.Answer) { c.finishAs(a.Error, a) }
 
-// finishAs is finish with the error URI that the client gets. The figures have that of the answer.
+// finishAs is like finish, but an ERROR carries uri in place of a.Error. The outcome in the statistics still follows
+// a.Error.
 func (c *call) finishAs(uri string, a *cluster.Answer) {
 	m := wamp.Message{Type: wamp.Result, Request: c.request, Dict: a.Details, Payload: a.Payload}
 	if a.Error != "" {
@@ -161,8 +162,9 @@ func (c *call) endSilently() bool {
 	return c.end()
 }
 
-// dropAfterGoodbye ends a call without an answer, and reports true, if the router has sent GOODBYE meanwhile. The call
-// must be counted in callsOpen before: then either the sender of GOODBYE sees it, or it is never begun.
+// dropAfterGoodbye ends a call without an answer, and returns true, if the router has sent GOODBYE meanwhile. The call must
+// already be counted in callsOpen. That ensures that either the goroutine that sends GOODBYE sees the call, or the call is
+// never routed.
 func (c *call) dropAfterGoodbye() bool {
 	if c.client.session.Open() {
 		return false

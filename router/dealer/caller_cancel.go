@@ -23,7 +23,7 @@ func (cl *callerSide) Cancel(m *wamp.Message) {
 	}
 	c := *found
 	if c.killed.Swap(true) && mode == cluster.Kill {
-		return // its callee was interrupted, and answers the call
+		return // an earlier CANCEL has interrupted the callee, which will answer
 	}
 	cl.dealer.counts.canceled.Add(1)
 	i := cluster.Interruption{Caller: c, Mode: mode, Reason: wamp.ErrCanceled}
@@ -31,14 +31,14 @@ func (cl *callerSide) Cancel(m *wamp.Message) {
 		if c.interrupt(cl.dealer.realm, &i) {
 			return // the callee answers the call
 		}
-		i.Mode = cluster.KillNoWait // not delivered yet, so it ends here
+		i.Mode = cluster.KillNoWait // no callee has received the call, so the router answers it
 	}
 	c.Answer(failure(wamp.ErrCanceled, "the call was canceled by its caller"))
 	c.interrupt(cl.dealer.realm, &i)
 }
 
-// Sent implements cluster.Caller. A killed call that is sent again was not accepted by the callee
-// that the cancellation went to, so it ends here.
+// Sent implements cluster.Caller. If the call was already canceled with mode kill, Sent ends it: the call is being sent
+// again, so the callee that got the cancellation did not accept the call and will not answer.
 func (c *call) Sent(number uint64) {
 	if c.extras != nil {
 		c.extras.sent.Store(int64(backlog.Now()))

@@ -9,15 +9,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The caller's session converts a large answer on its own goroutine (session/deferred.go). If it refuses the answer, it
-// sends an ERROR in its place, and drops the call's later answers.
+// The caller's session converts a large answer to its serialization on its own goroutine (session/deferred.go). If the
+// client cannot accept the answer, the session sends an ERROR instead, and drops the call's later answers.
 
-// mustDefer reports whether an answer is deferred instead of passed to send.
+// mustDefer reports whether the answer m must be queued for the session to convert and send later.
 func (c *call) mustDefer(via *backlog.Via, m *wamp.Message) bool {
 	return c.client.session.MustDefer(via, m) && !c.lacksPassthru(m.Dict)
 }
 
-// deferAnswer defers the final answer. The call counts as open until that is sent, so that a stopping router waits for it.
+// deferAnswer queues the final answer for the session to convert and send. The call counts as open until the answer is sent,
+// so that a stopping router waits for it.
 func (c *call) deferAnswer(m *wamp.Message, a *cluster.Answer) {
 	uri := strings.Clone(m.URI)
 	how := outcomeOf(a, c.killed.Load())
@@ -33,7 +34,7 @@ func (c *call) deferAnswer(m *wamp.Message, a *cluster.Answer) {
 	}
 }
 
-// deferProgress defers a progressive result. Called with extras.mu held.
+// deferProgress queues a progressive result for the session to convert and send. Called with extras.mu held.
 func (c *call) deferProgress(via *backlog.Via, m *wamp.Message) error {
 	return c.client.session.Defer(via, contract.Deferred{Message: *m, Done: func(err error) *wamp.Message {
 		if isRefusal(err) {
@@ -45,7 +46,7 @@ func (c *call) deferProgress(via *backlog.Via, m *wamp.Message) error {
 	}})
 }
 
-// replacement returns the ERROR that refuseAnswer would send, or nil.
+// replacement returns the ERROR to send if err means that the client cannot accept an answer. Otherwise it returns nil.
 func (c *call) replacement(err error) *wamp.Message {
 	text := c.refusalText(err)
 	if text == "" {

@@ -15,7 +15,7 @@ type identity struct {
 	trust   uint64
 	trusted bool
 	plain   wamp.Dict
-	named   wamp.Dict // empty until it is needed
+	named   wamp.Dict // the details with the caller's identity; empty until first needed
 }
 
 // discloseAsDeclared sets the INVOCATION.Details of a call without options.
@@ -68,8 +68,9 @@ func (cl *callerSide) callDetails(options wamp.Dict, disclose, passthru bool) wa
 	return d
 }
 
-// describe implements cluster.Call.Describe. The cluster calls it when a callee wants to know the
-// caller or enforces timeouts itself, or when the procedure is idempotent.
+// describe implements cluster.Call.Describe. Depending on flags, it copies an idempotent call, extends the timeout for a
+// callee that enforces it, and adds the caller's identity. It returns INVOCATION.Details, and a Waiter if there is no memory
+// for the copy.
 func describe(c *cluster.Call, flags cluster.RegistrationFlags) (wamp.Dict, cluster.Waiter) {
 	if flags&cluster.Idempotent != 0 {
 		room := copyForResend(c)
@@ -100,7 +101,7 @@ func describe(c *cluster.Call, flags cluster.RegistrationFlags) (wamp.Dict, clus
 	return w.Dict(), nil
 }
 
-// writeCaller names the caller (WAMP advanced profile, "Caller Identification").
+// writeCaller writes the identity of s to INVOCATION.Details (WAMP advanced profile, "Caller Identification").
 func writeCaller(w *wamp.DictWriter, s *session.Session) {
 	w.Uint("caller", uint64(s.ID))
 	w.Str("caller_authid", s.Identity.AuthID)

@@ -5,7 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// endWatchers has the functions of WhenEnded. Few calls have one, so they are kept here and add nothing to the size of a call.
+// endWatchers holds the callbacks that were registered with call.WhenEnded. Few calls have a callback, so a shared map is
+// cheaper than a field in each call.
 type endWatchers struct {
 	// count is at least the size of byCall. While it is 0, the end of a call costs no lookup.
 	count  atomic.Int64
@@ -23,7 +24,7 @@ func (c *call) WhenEnded(f func()) {
 	}
 }
 
-// notify calls and removes the function of a call, if it has one.
+// notify removes and runs the WhenEnded callback of c, if there is one.
 func (w *endWatchers) notify(c *call) {
 	if w.count.Load() == 0 {
 		return

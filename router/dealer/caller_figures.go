@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// figuresOf returns the figures of the declared procedure that gets a call of the URI, or nil. Most
-// clients call the same procedure again, so the last one is remembered.
+// figuresOf returns the statistics of the declared procedure that serves uri, or nil. Most clients call the same procedure
+// repeatedly, so the last result is cached.
 func (cl *callerSide) figuresOf(uri string) *Figures {
 	all := cl.dealer.figures.Load()
 	switch {
@@ -40,8 +40,7 @@ func (cl *callerSide) figuresOf(uri string) *Figures {
 	return best
 }
 
-// outcomeOf returns how a call ended with an answer. killed reports that the caller canceled the
-// call.
+// outcomeOf classifies a call's final answer. killed is true if the caller canceled the call.
 func outcomeOf(a *cluster.Answer, killed bool) Outcome {
 	switch a.Error {
 	case "":
@@ -69,12 +68,13 @@ func outcomeOf(a *cluster.Answer, killed bool) Outcome {
 	return Failed
 }
 
-// measure counts a call that has ended.
+// measure records an ended call in its trace span and its procedure's statistics, and in the call log if it failed or was
+// slow.
 func (c *call) measure(via *backlog.Via, how Outcome, served time.Duration) {
 	c.measureError(via, how, "", served)
 }
 
-// measureError is measure with the error URI that the caller got.
+// measureError is like measure, and also records the error URI that the caller received.
 func (c *call) measureError(via *backlog.Via, how Outcome, errorURI string, served time.Duration) {
 	if c.extras != nil && c.extras.span != nil {
 		word := ""

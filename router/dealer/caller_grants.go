@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 )
 
-// A call can wait for a long time. If an authorizer allowed it and clears its answers meanwhile, the router asks
-// again, as for subscriptions. The new answer applies when the call would leave its line.
+// A call can wait for a long time. If an authorizer allowed the call and then invalidates its cached answers, the router
+// asks the authorizer again, as it does for subscriptions. The new answer applies when the call leaves its queue.
 
 // callGrant is an authorizer's answer for an open call.
 type callGrant struct {
@@ -20,14 +20,16 @@ type callGrant struct {
 	answer  atomic.Pointer[access.Answer]
 }
 
-// callGrants are those of a session. Grants of calls that have ended are removed when the list has doubled.
+// callGrants holds the authorizer's answers for the calls of one session. Entries of ended calls are removed whenever the
+// list has doubled in length.
 type callGrants struct {
 	mu      sync.Mutex
 	all     []*callGrant
 	pruneAt int
 }
 
-// keepGrant remembers the answer by which an authorizer has allowed a call. The answer is nil if none did.
+// keepGrant stores the authorizer's answer that allowed c, so that the call can be authorized again. It does nothing if
+// answer is nil.
 func (cl *callerSide) keepGrant(c *call, uri string, answer *access.Answer) {
 	const fewGrants = 16
 	if answer == nil {
@@ -48,8 +50,8 @@ func (cl *callerSide) keepGrant(c *call, uri string, answer *access.Answer) {
 	g.all = append(g.all, c.grant)
 }
 
-// CallGrants returns the open calls of the session that an authorizer has allowed, except for those that a callee on
-// this replica has and that cannot go to another one. It may be called from any goroutine.
+// CallGrants returns the session's open calls that an authorizer has allowed. It leaves out calls that are running at a
+// callee on this router and cannot go to another callee. It may be called from any goroutine.
 func (cl *callerSide) CallGrants() []access.Grant {
 	g := cl.grants.Load()
 	if g == nil {
@@ -67,8 +69,8 @@ func (cl *callerSide) CallGrants() []access.Grant {
 	return grants
 }
 
-// isAtLastCallee reports whether a callee on this replica has the call, and it would be sent again neither after a
-// loss nor after a decline.
+// isAtLastCallee reports whether the call is running at a callee on this router, and would not go to another callee even if
+// this callee were lost or declined it.
 func (c *call) isAtLastCallee() bool {
 	callee := c.callee.Load()
 	if callee == nil || c.copy.Load() != nil {
@@ -80,9 +82,9 @@ func (c *call) isAtLastCallee() bool {
 	return inv != nil && (inv.copy == nil || !inv.copy.reroute)
 }
 
-// StreamGrants returns the open progressive calls of the session that an authorizer has allowed. After recheck, which
-// may be called from any goroutine, one that is no longer allowed ends with its next piece or result. Only for the
-// goroutine that reads the connection.
+// StreamGrants returns the session's open progressive calls that an authorizer has allowed. Only the goroutine that reads
+// the connection may call it. Once recheck has been called, from any goroutine, each call that is no longer allowed ends at
+// its next CALL message or progressive result.
 func (cl *callerSide) StreamGrants() (grants []access.Grant, recheck func()) {
 	var streams []*callExtras
 	if g := cl.grants.Load(); g != nil {

@@ -13,15 +13,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the calls that a session which moves or ends gets back, and their repeats. See package move.
+// When a session ends or moves to another router, its undelivered calls are "handed back": refused as not executed, so that
+// the client can repeat them. This file handles those refusals and the repeated calls. See package move.
 
-// HandBackCall is RefuseCall for a session that moves or ends.
+// HandBackCall refuses a CALL as not executed, because its session is ending or moving to another router.
 func (cl *callerSide) HandBackCall(m *wamp.Message, text string) {
 	cl.unhandledCall(m, wamp.ErrUnavailable).finish(cl.handedBack(m.URI, text))
 }
 
-// HandBackWaitingCalls is RefuseWaitingCalls for a client that repeats the calls in its successor, and returns them.
-// They are not counted, since their repeats are.
+// HandBackWaitingCalls refuses the queued calls of a client that will repeat them in its new session, and returns their URIs
+// and start times. Unlike RefuseWaitingCalls, it leaves them out of the statistics, which count the repeated calls instead.
 func (cl *callerSide) HandBackWaitingCalls(text string) (calls []ages.Call) {
 	now := time.Now()
 	moment := backlog.Now()
@@ -44,7 +45,8 @@ func (cl *callerSide) HandBackWaitingCalls(text string) (calls []ages.Call) {
 	return calls
 }
 
-// handedBack returns the error for a call of a URI that is not executed because its session moves or ends.
+// handBackAnswer returns the error for a call of uri that is not executed because its session is ending or moving to another
+// router.
 func (cl *callerSide) handedBack(uri, text string) *cluster.Answer {
 	a := notExecuted(wamp.ErrUnavailable, text)
 	if !cl.session.Has(session.CallerOrderedRepeats) {
@@ -58,7 +60,7 @@ func (cl *callerSide) handedBack(uri, text string) *cluster.Answer {
 	return a
 }
 
-// commonPrefix returns the part of a pattern before its first wildcard. That is all of a prefix.
+// commonPrefix returns the part of a pattern before its first wildcard, or the whole pattern if it has no wildcard.
 func commonPrefix(pattern string) string {
 	wildcard := strings.Index("."+pattern, "..")
 	if wildcard < 0 {
@@ -67,8 +69,8 @@ func commonPrefix(pattern string) string {
 	return pattern[:wildcard]
 }
 
-// withdrawCalls ends each open call for whose number withdraw reports true, and returns these calls in their order. Each
-// still needs its answer and callEnded.
+// withdrawCalls passes the cluster's number of each open call to withdraw, and ends the call if the result is true. It
+// returns the ended calls in request order. Each of them must still be answered, followed by callEnded.
 func (cl *callerSide) withdrawCalls(withdraw func(call uint64) bool) (withdrawn []*call) {
 	var open []*call
 	cl.mu.Lock()
@@ -78,7 +80,8 @@ func (cl *callerSide) withdrawCalls(withdraw func(call uint64) bool) (withdrawn 
 		}
 	}
 	cl.mu.Unlock()
-	for _, c := range slices.Backward(open) { // so that no call is delivered after an earlier one was withdrawn
+	// Withdraw the newest call first, so that no call is delivered after an earlier call was withdrawn.
+	for _, c := range slices.Backward(open) {
 		if withdraw(c.sentNumber.Load()) && c.endSilently() {
 			withdrawn = append(withdrawn, c)
 		}
@@ -87,7 +90,8 @@ func (cl *callerSide) withdrawCalls(withdraw func(call uint64) bool) (withdrawn 
 	return withdrawn
 }
 
-// inheritAge takes the age of a new call from a list, if that has one for it.
+// inheritAge gives a repeated call the start time that it had at the client's previous router, if list has an entry for its
+// URI.
 func (c *call) inheritAge(list *ages.List) {
 	since := list.Take(c.uri, time.Now())
 	if since.IsZero() {

@@ -60,7 +60,8 @@ func (c *internalCall) Answer(a *cluster.Answer) {
 		if len(got.args) > 0 {
 			message = fmt.Sprint(got.args[0])
 		}
-		// An authenticator that cannot reach a procedure of its own is unavailable, and has denied nothing.
+		// Report the original error of a nested call. An authenticator whose own call found no callee is unavailable; it has
+		// not denied the login.
 		uri := refusals.Cause(a.Error, got.kwargs)
 		got = internalAnswer{err: &CallError{Err: cluster.Error{URI: strings.Clone(uri), Message: message}, Args: got.args, Kwargs: got.kwargs}}
 	}

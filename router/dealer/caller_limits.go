@@ -11,7 +11,8 @@ const (
 	// callEndWait is how long a CALL beyond Limits.CallsInFlight waits for another call to end.
 	// After a timeout the next calls do not wait, until the session is below the limit again.
 	callEndWait = time.Second
-	// refusalFactor times the limit is the number of calls in flight at which calls are refused.
+	// refusalFactor is the ratio of a session's hard limits, at which calls are refused, to its configured limits, at which
+	// calls wait.
 	refusalFactor = 4
 )
 
@@ -49,7 +50,7 @@ func (cl *callerSide) awaitCallEnd(limit int64) bool {
 	return true
 }
 
-// callEnded is called when a call has ended.
+// callEnded decrements the number of open calls, and wakes awaitCallEnd.
 func (cl *callerSide) callEnded() {
 	cl.callsOpen.Add(-1)
 	if cl.awaitsCallEnd.Load() {

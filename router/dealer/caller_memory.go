@@ -10,17 +10,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// shortage is the state of a session whose calls have found no memory. It belongs to the reading goroutine.
+// shortage is the state of a session whose calls have hit a memory limit. Only the goroutine that reads the connection uses
+// it.
 type shortage struct {
-	// lacked is when waitMemory last refused a call. Those right behind it do not wait again.
+	// refusedAt is when waitMemory last refused a call. Calls within callEndWait of that time are refused without waiting.
 	lacked backlog.Moment
-	// scarceFrom is what the calls took when the router's memory for calls ran out, or any less since
-	// then. scarceAt is when a call last found it so. See mayUseSpare.
+	// baseline is the lowest memory use of the session's calls since the router's budget for calls ran out. exhaustedAt is
+	// when a call last found that budget exhausted. See mayUseSpare.
 	scarceFrom int64
 	scarceAt   backlog.Moment
 }
 
-// ensureShortage returns the shortage of the session, and creates it at the first use.
+// ensureShortage returns cl.shortage, and creates it at the first use.
 func (cl *callerSide) ensureShortage() *shortage {
 	if cl.shortage == nil {
 		cl.shortage = &shortage{}
@@ -31,9 +32,9 @@ func (cl *callerSide) ensureShortage() *shortage {
 // Memory implements cluster.Caller.
 func (c *call) Memory() *budget.Budget { return c.client.memory }
 
-// Ready reports whether the next call may be passed to Call. After false, the session is woken when that
-// may have changed. For a session that asks, the call that exceeds limits.callMemory is kept instead of
-// blocking the reader, and the next ones wait in the session for as long as it takes.
+// Ready reports whether the session has enough memory for its next CALL to be passed to Call. After a false result, the
+// session is woken when that may have changed. Once a session uses Ready, a call that exceeds limits.callMemory is accepted
+// without blocking the connection's reader, and later calls wait in the session's inbox until there is memory.
 func (cl *callerSide) Ready() bool {
 	cl.asksReady = true
 	used := cl.memory.Used()
@@ -43,7 +44,8 @@ func (cl *callerSide) Ready() bool {
 	}
 	if !cl.awaitsMemory.Swap(true) {
 		go func() {
-			ctx, cancel := context.WithTimeout(cl.session.Context(), memoryPoll) // it may get an invocation
+			// Poll, because a new invocation also makes the session ready.
+			ctx, cancel := context.WithTimeout(cl.session.Context(), memoryPoll)
 			defer cancel()
 			room := cl.memory.Take(0)
 			if room != nil {
@@ -77,13 +79,12 @@ func (cl *callerSide) memoryExhausted() bool {
 	return cl.memory.Used() > refusalFactor*max(cl.memory.Limit(), largestMessage)
 }
 
-// waitMemory waits until there may be memory for a copy of cl.call. It returns false when the call
-// was refused. The connection of a session with open invocations is read on, since its answers may
-// free the memory.
+// waitMemory waits until there may be memory for a copy of cl.call. It returns false if it has refused the call. A session
+// with open invocations waits at most briefly: its connection must be read, since its answers may free the memory.
 func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room) bool {
 	awaited := cl.whole.hasInvocations()
 	if room.Of(cl.memory) && !cl.memoryExhausted() && (awaited || cl.asksReady && !cl.session.Continues()) {
-		// It may exceed its own limit, and not that of the router.
+		// The session may exceed its own memory limit, but not the router's.
 		size := copyHead + cl.call.Payload.Size()
 		room = cl.dealer.limits.Calls.Take(size)
 		if room == nil {
@@ -101,7 +102,8 @@ func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room
 		look, cancel := context.WithTimeout(ctx, memoryPoll)
 		defer cancel()
 		if room.WaitRoom(look) != nil && cl.session.PeerClosed() {
-			// Reading its connection to the end ends its other calls, and frees their memory.
+			// Stop waiting, so that the reader reaches the end of the closed connection. That ends the session's other
+			// calls, and frees their memory.
 			c.Answer(failure(wamp.ErrCanceled, "the client closed its connection while the call waited for memory"))
 			return false
 		}
@@ -121,9 +123,9 @@ func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room
 	return false
 }
 
-// mayUseSpare reports whether a call is kept although the router's memory for calls is used up. Each
-// session gets spareBytes, or one call, from the rest of the router's memory. So only sessions that go on
-// calling are slowed down, and the others are still read.
+// mayUseSpare reports whether a call of size bytes is accepted although the router's budget for calls is used up. Each
+// session may use spareBytes, or one call of any size, from the rest of the router's memory. So only sessions that keep
+// calling are slowed down, and the connections of the others are still read.
 func (cl *callerSide) mayUseSpare(size int) bool {
 	s := cl.ensureShortage()
 	used := cl.memory.Used()
@@ -137,7 +139,7 @@ func (cl *callerSide) mayUseSpare(size int) bool {
 
 const awaitAnswers = "wait for answers before calling again"
 
-// noMemoryText returns which budget had no memory for a call.
+// noMemoryText returns an error text that names the exhausted memory budget.
 func (cl *callerSide) noMemoryText(room *budget.Room) string {
 	if room.OfFlow() {
 		return "the waiting calls of this caller's flow (queue.fairness) have used up their share of the memory"

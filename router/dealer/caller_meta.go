@@ -15,14 +15,15 @@ import (
 
 func isMeta(uri string) bool { return strings.HasPrefix(uri, "wamp.") }
 
-// callMeta answers a call of a wamp. procedure.
+// callMeta handles a call of a meta procedure, whose URI begins with "wamp.".
 func (cl *callerSide) callMeta(m *wamp.Message) {
 	if cl.dealer.meta == nil {
 		cl.refuseCall(m.Request, wamp.ErrNoSuchProcedure, fmt.Sprintf("the router has no procedure %q", m.URI))
 		return
 	}
-	if m.URI != contract.LeaseProcedure || cl.leaseRequests.Load() > 0 { // a session's only request for a lease is just queued
-		cl.session.Via().BeforeWait() // a procedure may take a while
+	// A lease request does not block if it is the session's only one, since it is merely queued.
+	if m.URI != contract.LeaseProcedure || cl.leaseRequests.Load() > 0 {
+		cl.session.Via().BeforeWait() // a meta procedure may block
 	}
 	c := &call{client: cl, request: m.Request}
 	if contract.IsLeaseProcedure(m.URI) {
@@ -45,9 +46,9 @@ func (cl *callerSide) callMeta(m *wamp.Message) {
 	}
 }
 
-// startMeta begins a call that is answered later, and reports false for all others. CANCEL and the end of the session
-// give a switchover up. A request for a lease or a leave does not count as an open call, since a drain or a
-// handover would wait for that request for ever.
+// startMeta starts a meta procedure that answers asynchronously, and returns false for any other procedure. CANCEL or the
+// end of the session cancels a pending switchover. A call of wamp.service.lease or wamp.service.leave does not count as
+// open, since a drain or a handover would wait for it forever.
 func (cl *callerSide) startMeta(c *call, m *wamp.Message) bool {
 	meta, ok := cl.dealer.meta.(slowmeta.CancelableProcedures)
 	if !ok {
@@ -78,11 +79,11 @@ func (cl *callerSide) startMeta(c *call, m *wamp.Message) bool {
 	return started
 }
 
-// answerLease answers a request for a lease. The answer to a session's only request is written at once, so that renewals
-// do not wake a goroutine for each connection. The writer gathers the answers of a session that has many.
+// answerLease answers a request for a lease. If the session has no other such request, the answer is written directly, so
+// that renewals do not wake each connection's writer goroutine. Otherwise that goroutine batches the answers.
 func (c *call) answerLease(result wamp.Payload, err error) {
 	others := c.client.leaseRequests.Add(-1)
-	if !c.client.session.Open() { // Autobahn|Python takes a RESULT after GOODBYE for a protocol error
+	if !c.client.session.Open() { // Autobahn|Python treats a RESULT after GOODBYE as a protocol error
 		return
 	}
 	answer := metaAnswer(result, err)

@@ -8,10 +8,11 @@ func (c *call) RefusedInMinority() {
 	c.client.session.RefusedInMinority()
 }
 
-// NoteRefusedInMinority notes that a request of a session was refused because the replica has no majority.
+// NoteRefusedInMinority records that a session's request was refused because this router cannot reach a majority of the
+// routers.
 func (d *Dealer) NoteRefusedInMinority(session wamp.ID) { d.refusedInMinority.Store(session, nil) }
 
-// TakeRefusedInMinority returns the sessions that were noted since the last call.
+// TakeRefusedInMinority returns and clears the set of sessions that NoteRefusedInMinority has recorded.
 func (d *Dealer) TakeRefusedInMinority() (sessions []wamp.ID) {
 	for session := range d.refusedInMinority.Range {
 		d.refusedInMinority.Delete(session)

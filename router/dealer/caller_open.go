@@ -7,9 +7,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// findCall returns the call with a request id, or nil. Only the reading goroutine may call it.
+// findCall returns the call with a request id, or nil. Only the goroutine that reads the connection may call it.
 func (cl *callerSide) findCall(request wamp.ID) **call {
-	cl.mu.Lock() // Get may move the call within the ring
+	cl.mu.Lock() // Get may move the entry within the table, so it counts as a write
 	defer cl.mu.Unlock()
 	return cl.calls.Get(request)
 }
@@ -19,10 +19,11 @@ type OpenCall struct {
 	Request wamp.ID
 	// URI is the called URI, or its first 256 bytes.
 	URI string
-	// Declared is the URI or pattern of its declaration; empty without one.
+	// Declared is the URI or pattern under which the procedure is declared, or "" if it is not declared.
 	Declared string
 	Age      time.Duration
-	// Number is the last one that the cluster gave it; 0 if it has neither waited nor left this replica.
+	// Number is the latest number that the cluster has assigned to the call. It is 0 if the call was neither queued nor sent
+	// to another router.
 	Number uint64
 }
 
@@ -43,8 +44,8 @@ func (cl *callerSide) EachOpenCall(f func(OpenCall)) {
 	}
 }
 
-// ReadsStream reports whether the session has an open call of at least some age that has had a progressive result.
-// The streams that EndOwnStreams would end do not count.
+// ReadsStream reports whether the session has an open call that is at least age old and has received a progressive result.
+// It ignores the streams that EndOwnStreams would end.
 func (cl *callerSide) ReadsStream(age time.Duration) bool {
 	latest := backlog.Now() - backlog.Moment(age)
 	cl.mu.Lock()
@@ -57,7 +58,8 @@ func (cl *callerSide) ReadsStream(age time.Duration) bool {
 	return false
 }
 
-// awaitsNestedCall reports whether the session has made a call since an invocation began, and has waited for it for a while.
+// awaitsNestedCall reports whether the handler of inv seems to wait for a call of its own. Such a call began after inv, is
+// no stream, and has been open for at least half of minUnansweredAge.
 func (cl *callerSide) awaitsNestedCall(inv *invocation, now backlog.Moment) bool {
 	for _, c := range cl.calls.All() {
 		streams := c.extras != nil && c.extras.streamed.Load()

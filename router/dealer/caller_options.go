@@ -15,7 +15,7 @@ import (
 func (cl *callerSide) callOptions(m *wamp.Message, may auth.Action) bool {
 	var disclose, passthru, transparent, custom bool
 	var timeout uint64
-	var attribute string // of payload passthru mode
+	var attribute string // the name of a ppt_ option that requires ppt_scheme
 	for key, value := range m.Dict.All() {
 		var err error
 		switch key {
@@ -35,7 +35,7 @@ func (cl *callerSide) callOptions(m *wamp.Message, may auth.Action) bool {
 			transparent = !value.IsNull()
 		case transactionHash:
 			custom = true
-		case addressed.Option: // see callerSide.address
+		case addressed.Option: // setAddressee parses the value
 			cl.call.Flags |= cluster.Addressed
 		case "rkey":
 			cl.call.Key = cluster.KeyHash(value)
@@ -43,7 +43,9 @@ func (cl *callerSide) callOptions(m *wamp.Message, may auth.Action) bool {
 			if !value.IsNull() {
 				cl.logIgnoredOption(key, m.URI)
 			}
-		default: // options that begin with _ reach the callee; a case for one of them must set custom to keep that
+		// Options that begin with _ are forwarded to the callee. A new case for such an option must set custom, or the
+		// option is no longer forwarded.
+		default:
 			custom = custom || isCustom(key)
 		}
 		if err != nil {
@@ -92,8 +94,8 @@ const (
 	maxTransactionHash = 256
 )
 
-// isTransactionHash reports whether a value is passed on to the callee. Any other is dropped, because Autobahn|Python ends
-// its session when it gets a value that is not a string.
+// isTransactionHash reports whether value is a string of at most maxTransactionHash bytes. Other values are not forwarded to
+// the callee, because Autobahn|Python ends its session if transaction_hash is not a string.
 func isTransactionHash(value wamp.Value) bool {
 	hash, ok := value.Str()
 	return ok && len(hash) <= maxTransactionHash
@@ -107,7 +109,8 @@ func (cl *callerSide) flag(key string, value wamp.Value, flag cluster.CallFlags)
 	return err
 }
 
-// logIgnoredOption logs, once for each realm and option, a CALL that asks for certain callees or for all of them.
+// logIgnoredOption warns of an unsupported CALL option that selects callees, such as runon or exclude. It logs once for each
+// realm and option.
 func (cl *callerSide) logIgnoredOption(option, procedure string) {
 	const message = "ignoring an unsupported option of CALL: the invocation policy chooses one callee"
 	l := &cl.dealer.log

@@ -8,16 +8,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An HTTP service that restarts breaks an open request, and declines the next ones. Clients retry a declined call only if it is
-// marked as not executed, which this call must not be, and they do not know that the procedure is idempotent. So the caller's
-// router retries in their place, for as long as they would. Callers that do not retry get their error at once.
+// An HTTP service that restarts breaks an open request, and declines the next requests. Clients retry a declined call only
+// if it is marked as not executed. The broken call may have run, so it cannot have that mark, and clients do not know that
+// its procedure is idempotent. So the caller's router retries the call, for as long as the client would. Clients that never
+// retry get their error at once.
 
 const (
 	// outageDetail marks the answer for a call that an HTTP service has declined after an attempt that may have run.
 	outageDetail = "_outage"
 	// outageRetryTime is how long clients retry a call without a timeout.
 	outageRetryTime = 10 * time.Second
-	// outagePause is the longest pause between two attempts.
+	// outagePause is the longest pause between two attempts to send a call to an unavailable HTTP service.
 	outagePause = 500 * time.Millisecond
 )
 
@@ -38,14 +39,15 @@ func takeOutage(a *cluster.Answer) bool {
 	return found
 }
 
-// retryInOutage reports whether a call that every callee has declined is sent again after a pause.
+// retryInOutage schedules another attempt for a call that was lost in the outage of an HTTP service, and that every callee
+// has since declined. It returns false if the call is not retried.
 func (c *call) retryInOutage() bool {
 	s := c.copy.Swap(nil)
 	if s == nil {
 		return false
 	}
 	if s.outageSince.IsZero() || !c.deliverable() || !c.callerRetries(s) || c.retryTimeLeft(s) <= outagePause {
-		c.storeCopy(s) // the end of the call releases it
+		c.storeCopy(s) // put the copy back; it is released when the call ends
 		return false
 	}
 	c.sendCopy(c.client.dealer, s, outagePause/2+rand.N(outagePause/2))

@@ -10,9 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Permissions may be revoked while a call waits or is in progress. A delivered call that needs
-// nothing more from its caller is still answered. A queued call ends when its turn comes, and a
-// progressive call ends with its next piece or result.
+// Permissions may be revoked while a call waits or is in progress. A delivered call that needs nothing more from its caller
+// is still answered. A queued call ends when it would leave the queue, and a progressive call ends at its next CALL message
+// or progressive result.
 
 // Role implements cluster.Caller.
 func (c *call) Role() []byte { return *c.client.role }
@@ -29,10 +29,10 @@ func (c *call) Refusal(procedure string) *cluster.Error {
 	return nil
 }
 
-// stream is what the permission check of progressive calls needs.
+// streamPermission holds the data for rechecking the permission of a progressive call while it runs.
 type stream struct {
-	uri   string      // of the procedure; empty for other calls
-	rules *auth.Realm // that allowed the call last
+	uri   string      // the called URI; empty if the call is not progressive
+	rules *auth.Realm // the realm's permissions at the last check
 }
 
 func (cl *callerSide) newStream(uri string) stream {
@@ -49,8 +49,7 @@ func (c *call) recheck() *cluster.Error {
 	return c.Refusal(c.extras.stream.uri)
 }
 
-// endIfForbidden ends a call whose caller may not send further pieces. It returns false when the
-// caller may.
+// endIfForbidden ends a progressive call whose caller has lost the permission for it, and reports whether it did so.
 func (c *call) endIfForbidden() bool {
 	if c.extras == nil {
 		return false

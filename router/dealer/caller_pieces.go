@@ -6,15 +6,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 )
 
-// pieceBacklog contains the pieces of a progressive call that wait with their call, or until its
-// callee has taken the earlier ones. callExtras.mu guards it.
+// pieceBacklog queues the later messages of a progressive call while the call waits for a callee, or until the callee has
+// accepted the earlier messages. callExtras.mu guards it.
 type pieceBacklog struct {
 	pieces []piece
 	stop   context.CancelFunc
 }
 
-// sendPiece sends a piece, or adds it to the backlog of its call. It returns what to wait for if there
-// is no memory for that.
+// sendPiece sends a later message of a progressive call, or adds it to the call's backlog. It returns a Waiter if there is
+// no memory for the backlog entry.
 func (c *call) sendPiece(next *cluster.Call) cluster.Waiter {
 	x := c.extras
 	x.mu.Lock()
@@ -44,7 +44,7 @@ func (c *call) sendPiece(next *cluster.Call) cluster.Waiter {
 	return nil
 }
 
-// sendBacklog sends the pieces in their order. It drops them when the call has ended.
+// sendBacklog sends the queued messages of a progressive call in order. Once the call has ended, it drops them.
 func (c *call) sendBacklog(ctx context.Context) {
 	for p, ok := c.extras.nextPiece(); ok; p, ok = c.extras.nextPiece() {
 		next := cluster.Call{Caller: c, Payload: p.payload, Flags: p.flags, Must: true}
@@ -54,14 +54,15 @@ func (c *call) sendBacklog(ctx context.Context) {
 				break
 			}
 			if room.WaitRoom(ctx) != nil {
-				sleep(ctx, statePoll) // a connection is closed, which ends the call soon
+				sleep(ctx, statePoll) // a connection has closed, so the call ends soon; do not spin
 			}
 		}
 		c.Memory().Give(p.size())
 	}
 }
 
-// nextPiece removes the first piece. If there is none, it ends the backlog.
+// nextPiece removes and returns the first message of the backlog. If the backlog is empty, it deletes the backlog and
+// returns false.
 func (m *callExtras) nextPiece() (p piece, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -20,7 +20,7 @@ func (c *call) progress(a *cluster.Answer) {
 		c.abort(refusal.URI, func() { c.client.session.Refuse(wamp.Call, c.request, refusal.URI, refusal.Message) })
 		return
 	}
-	c.dropCopy() // the caller has received a part of the result
+	c.dropCopy() // a call is not resent once its caller has a part of the result
 	c.extras.streamed.Store(true)
 	if c.extras.timer != nil {
 		c.extras.timer.Reset(c.extras.timeout)
@@ -38,8 +38,8 @@ func (c *call) progress(a *cluster.Answer) {
 	}
 }
 
-// abort ends a call whose progressive result cannot be sent to the caller; tell sends the reason.
-// Called with extras.mu held.
+// abort ends a call whose progressive result cannot be sent to the caller. It calls sendError to notify the caller. Called
+// with extras.mu held.
 func (c *call) abort(errorURI string, tell func()) {
 	if !c.end() {
 		return
@@ -49,7 +49,8 @@ func (c *call) abort(errorURI string, tell func()) {
 	c.measureError(nil, Refused, errorURI, 0)
 	tell()
 	c.client.callEnded()
-	// In its own goroutine, since the answer came from the callee or through the cluster.
+	// Interrupt on a new goroutine, since this code was called by the callee or the cluster, and the interruption calls back
+	// into them.
 	go c.interrupt(c.client.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
 }
 
@@ -74,12 +75,12 @@ func progressDetails(s *session.Session, details wamp.Dict) wamp.Dict {
 	return w.Dict()
 }
 
-// statePoll is how long a piece waits before it checks again where its call is.
+// locationPoll is the interval at which a later message of a progressive call is retried while the call's location is
+// unknown.
 const statePoll = 5 * time.Millisecond
 
-// continueCall handles a further CALL of a progressive call (WAMP advanced profile, "Progressive
-// Call Invocations"). It is sent to the callee of the first one, and dropped when the call has
-// ended.
+// continueCall handles a later CALL of a progressive call (WAMP advanced profile, "Progressive Call Invocations"). The
+// message goes to the callee that got the first CALL, or is dropped if the call has ended.
 func (cl *callerSide) continueCall(m *wamp.Message) {
 	found := cl.findCall(m.Request)
 	if found == nil || !(*found).Open() {
@@ -87,10 +88,11 @@ func (cl *callerSide) continueCall(m *wamp.Message) {
 	}
 	c := *found
 	if c.killed.Load() {
-		return // its callee was interrupted
+		return // the caller has canceled the call
 	}
 	if c.extras == nil || !c.extras.pieces {
-		return // a piece of another call, which was refused because its id was that of this one
+		// The message continues another call, which was refused because it reused the request id of c.
+		return
 	}
 	if err := cl.session.URIFits(m.URI); err != nil {
 		c.Answer(failure(wamp.ErrInvalidURI, err.Error()))
@@ -108,13 +110,13 @@ func (cl *callerSide) continueCall(m *wamp.Message) {
 	waiter := c.sendPiece(&cl.call)
 	if waiter != nil {
 		cl.wait(c, waiter, c.sendPiece)
-		if !c.Open() { // the callee will not get the rest
+		if !c.Open() { // the callee will never get the rest of the call
 			c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
 		}
 	}
 }
 
-// forward sends a piece to the callee, or returns what to wait for.
+// forward sends a later message of a progressive call to the callee. If that is not possible yet, it returns a Waiter.
 func (c *call) forward(piece *cluster.Call) cluster.Waiter {
 	cl := c.callee.Load()
 	if cl != nil {
@@ -134,12 +136,12 @@ func (c *call) forward(piece *cluster.Call) cluster.Waiter {
 		return c.client.dealer.realm.Continue(number, piece)
 	}
 	if c.Open() {
-		return stateWait{} // it is in transit
+		return stateWait{} // the call is in transit, so its callee is not known yet
 	}
 	return nil
 }
 
-// stateWait waits until the location of a call may be known.
+// locationWait is a cluster.Waiter that sleeps briefly, for a call whose callee is not known yet.
 type stateWait struct{}
 
 // WaitRoom implements cluster.Waiter.

@@ -14,15 +14,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// noteCalled keeps the URI of the CALL that is being handled, which otherwise belongs to its frame. Most clients call
-// the same procedure again, which needs no copy.
+// noteCalled copies the URI of the current CALL to cl.called, since uri points into the read buffer. Most clients call the
+// same procedure repeatedly, which needs no new copy.
 func (cl *callerSide) noteCalled(uri string) {
 	if cl.called != uri {
 		cl.called = strings.Clone(uri[:min(len(uri), calllog.MaxText)])
 	}
 }
 
-// keepTraceID keeps the trace id in the details of a call, if they have a valid one.
+// keepTraceID stores the trace id from details for the call log, if details contain a valid trace id.
 func (c *call) keepTraceID(details wamp.Dict) {
 	_, parent := traceOf(details)
 	_, rest, _ := strings.Cut(parent, "-")
@@ -41,7 +41,7 @@ func (c *call) keepTraceID(details wamp.Dict) {
 	c.extras.traceID = decoded
 }
 
-// record records a call that has ended without a result, or late. errorURI is the one that its caller got, if any.
+// record adds a failed or slow call to the call log. errorURI is the error that the caller received, or "".
 func (c *call) record(how Outcome, errorURI string, took, served time.Duration) {
 	cause, listed := c.causeOf(how, errorURI, took)
 	if cause == calllog.GivenUp && (c.extras == nil || !c.extras.streamed.Load()) {
@@ -60,7 +60,8 @@ func (c *call) record(how Outcome, errorURI string, took, served time.Duration) 
 	c.client.addEnded(&ended, c.figures)
 }
 
-// causeOf returns why a call is listed. A stream that has begun is neither slow nor given up.
+// causeOf returns the cause under which the call appears in the call log, and false if it is not logged. A stream that has
+// begun is never logged as slow or as given up.
 func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause calllog.Cause, listed bool) {
 	streamed := c.extras != nil && (c.extras.streamed.Load() || c.extras.pieces)
 	if (how == TimedOut || how == Canceled) && c.waitedForUnknownURI() {
@@ -94,18 +95,20 @@ func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause 
 	return calllog.ApplicationError, true
 }
 
-// isCutOff reports whether a canceled call has ended because its router stops, and not by the will of its caller.
+// endedByDrain reports whether a canceled call has ended because the router's drainTimeout expired, and not because of a
+// CANCEL.
 func (c *call) isCutOff() bool {
 	return c.client.session.DrainTimedOut.Load() && !c.killed.Load()
 }
 
-// waitedForUnknownURI reports whether the call was held because a service's pattern covers its URI, although the service
-// has no such procedure. Its caller may give up before the hold ends.
+// waitedForUnknownURI reports whether the call waited for a callee only because a service's pattern matches its URI,
+// although the service has no such procedure. The caller may give up before that wait ends.
 func (c *call) waitedForUnknownURI() bool {
 	return c.figures != nil && !c.isPromised() && c.client.dealer.realm.Serving(c.uri) == 0
 }
 
-// isPromised reports whether the caller could expect a callee.
+// expectsCallee reports whether the called URI should have a callee: it is declared exactly, or it matches a declared
+// pattern and calllog.Past.Promises confirms it.
 func (c *call) isPromised() bool {
 	d := c.client.dealer
 	switch {
@@ -117,14 +120,14 @@ func (c *call) isPromised() bool {
 	return d.ended.Past.Promises(d.name, calllog.Pattern{Match: c.figures.Match, URI: c.figures.URI}, c.uri)
 }
 
-// countAnswer adds a call to one of its session's totals, unless it is about a lease. Packages make those by themselves.
+// countAnswer increments total, except for calls of the lease procedures, which client libraries make automatically.
 func (c *call) countAnswer(total *atomic.Uint64) {
 	if c.since != 0 || c.uri == "" {
 		total.Add(1)
 	}
 }
 
-// refusalURI returns the error that refuseAnswer sends.
+// refusalURI returns the error URI for a caller that cannot accept an answer because of err.
 func refusalURI(err error) string {
 	switch {
 	case errors.Is(err, errPassthru):
@@ -135,7 +138,7 @@ func refusalURI(err error) string {
 	return wamp.ErrInvalidArgument
 }
 
-// denyCall answers a CALL that the last decision did not allow, and counts it.
+// denyCall answers a CALL that has just failed the permission check, and records it in the statistics and the call log.
 func (cl *callerSide) denyCall(m *wamp.Message) {
 	s := cl.session
 	errorURI, text := s.Denial(auth.Call, m.URI)
@@ -156,13 +159,14 @@ func (cl *callerSide) denyCall(m *wamp.Message) {
 	cl.addEnded(&ended, figures)
 }
 
-// recordRefusal records that the CALL that is being handled was not begun. Its caller has made a mistake or reached a
-// limit, so the figures of the procedure do not count it.
+// recordRefusal adds the current CALL to the call log as refused. The caller has made a mistake or reached a limit, so the
+// procedure's statistics do not count the call.
 func (cl *callerSide) recordRefusal(errorURI, text string) {
 	cl.addEnded(&calllog.Call{Cause: calllog.Refused, URI: cl.called, Error: errorURI, Detail: text}, nil)
 }
 
-// addEnded completes and records a call of this session. figures may be nil.
+// addEnded fills in the realm, caller and declaration of ended, and adds it to the call log. It also counts the cause in
+// figures, which may be nil.
 func (cl *callerSide) addEnded(ended *calllog.Call, figures *Figures) {
 	ended.Realm = cl.dealer.name
 	ended.Caller = cl.name()

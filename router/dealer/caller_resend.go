@@ -12,31 +12,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// maxLosses is how often an idempotent call without a declared maxAttempts may be lost with its callee before its
-// caller gets an error. Such a call is given up earlier if it seems to end its callees; see suspect.go.
+// maxLosses is how often an idempotent call without a declared maxAttempts may be lost with its callee before its caller
+// gets an error. Such a call is given up earlier if it seems to crash or disconnect its callees; see suspect.go.
 const maxLosses = 16
 
 // callCopy is a copy of a call to an idempotent procedure. It is sent to another callee when the
 // first callee is lost.
 type callCopy struct {
 	call   cluster.Call
-	bytes  arena // holds what call refers to
+	bytes  arena // backs the payload and the details of call
 	memory reservation
 	losses int
-	// settings are those of the call when the copy was made.
+	// settings are the procedure's declared settings at the time of the copy.
 	settings *callsettings.Settings
-	// suspicions is how many of the losses the call may have caused itself.
+	// suspicions counts the lost callees that this call may itself have crashed or disconnected.
 	suspicions int
 	// outageSince is when the call was first lost in the outage of an HTTP service, or zero. See caller_outage.go.
 	outageSince time.Time
 }
 
-// callCopies recycles copies that were never sent. The others belong to the cluster.
+// callCopies recycles copies that were never resent. A resent copy is not recycled, since the cluster then owns it.
 var callCopies = sync.Pool{New: func() any { return new(callCopy) }}
 
-// copyForResend copies a call before it is sent for the first time. It returns what to wait for
-// when there is no memory for the copy. Progressive calls are not copied, since further pieces
-// follow. Nor are addressed calls, which no other callee may get.
+// copyForResend copies an idempotent call before it is first sent. It returns a Waiter if there is no memory for the copy.
+// Progressive calls are not copied, since more messages follow. Nor are calls that name their callee, since no other callee
+// may get them.
 func copyForResend(c *cluster.Call) cluster.Waiter {
 	at := trackerOf(c.Caller)
 	if at == nil || c.Lost > 0 || c.Flags&(cluster.Progress|cluster.Addressed) != 0 || at.copy.Load() != nil {
@@ -51,7 +51,7 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 			return room
 		}
 	}
-	c.Must = true // a copy of it is kept
+	c.Must = true // further copies of this call must not wait for memory
 	s := callCopies.Get().(*callCopy)
 	uri := s.call.URI
 	if uri != c.URI {
@@ -71,7 +71,7 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	return nil
 }
 
-// storeCopy stores the copy unless the call has ended.
+// storeCopy keeps s for a resend, or releases s if the call has ended.
 func (c *callTracker) storeCopy(s *callCopy) {
 	c.copy.Store(s)
 	if c.over.Load() {
@@ -79,7 +79,7 @@ func (c *callTracker) storeCopy(s *callCopy) {
 	}
 }
 
-// dropCopy releases the copy when the call ends or its first result has arrived.
+// dropCopy releases the copy that was kept for a resend. It is called when the call ends or its first result arrives.
 func (c *callTracker) dropCopy() {
 	if c.copy.Load() == nil {
 		return
@@ -90,15 +90,15 @@ func (c *callTracker) dropCopy() {
 	}
 	s.memory.release()
 	if s.losses == 0 && cap(s.bytes) <= maxRecycled {
-		uri := s.call.URI // the next copy is likely to have the same one
+		uri := s.call.URI // keep the string: the next call probably has the same URI
 		s.call = cluster.Call{}
 		s.call.URI = uri
 		callCopies.Put(s)
 	}
 }
 
-// resend sends a call that was lost with its callee to another callee. It returns false when the
-// call has no copy or was lost too often; then a is the answer.
+// resend sends a call that was lost with its callee to another callee. It returns false if the call has no copy, was
+// canceled or was lost too often. The caller must then get the answer a, whose text resend may have changed.
 func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 	why := takeSuspicion(a)
 	outage := takeOutage(a)
@@ -130,10 +130,10 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 	return true
 }
 
-// maxAttempts returns the number of losses at which the call fails.
+// maxAttempts returns how often the call may be lost with a callee until it fails.
 func (s *callCopy) maxAttempts() int { return cmp.Or(s.settings.MaxAttempts, maxLosses) }
 
-// sendCopy stores a copy that was taken from the tracker again, and sends its call after a delay.
+// sendCopy puts s back into the tracker, and resends its call after delay.
 func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 	call := s.call
 	call.Lost = s.losses
@@ -142,10 +142,11 @@ func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 		call.Flags |= cluster.LastAttempt
 	}
 	c.storeCopy(s)
-	time.AfterFunc(delay, func() { d.realm.Retry(&call) }) // the goroutine of the answer must not block
+	time.AfterFunc(delay, func() { d.realm.Retry(&call) }) // the goroutine that delivers the answer must not block
 }
 
-// suspect counts a suspicion. It returns the delay before the call is sent again, or false if it is given up.
+// countSuspicion records that the call may have ended its callee's session, unless why is empty. It returns the delay before
+// the call is resent, or false if the call is given up.
 func (s *callCopy) suspect(why suspicion) (delay time.Duration, again bool) {
 	if why == "" {
 		return 0, true
@@ -161,7 +162,8 @@ func (s *callCopy) suspect(why suspicion) (delay time.Duration, again bool) {
 	return 0, true
 }
 
-// giveUp logs a call that has ended its callees, and returns the text for its caller.
+// giveUp logs that a call is not resent because it seems to crash or disconnect its callees, and returns the error text for
+// its caller.
 func (d *Dealer) giveUp(s *callCopy, why suspicion) string {
 	size := s.call.Payload.Size()
 	cause := "it may crash them"

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// readsEndingStream reports whether a call of the session is a stream whose duringHandover is End. A young one is left out,
-// since it may be about to finish. Called with mu held.
+// readsEndingStream reports whether c is an open stream whose duringHandover is End. It returns false for a stream younger
+// than longcalls.QuickCall, which may be about to finish. Called with mu held.
 func (cl *callerSide) readsEndingStream(c *call) bool {
 	if !c.Open() || c.figures == nil || c.extras == nil || !c.extras.progress {
 		return false
@@ -35,7 +35,8 @@ func (cl *callerSide) endingStreams() (streams []*call) {
 // EndingStreams returns how many calls of the session EndOwnStreams would end.
 func (cl *callerSide) EndingStreams() int { return len(cl.endingStreams()) }
 
-// EndOwnStreams ends the streams that the session reads and whose duringHandover is End. It may be called from any goroutine.
+// EndOwnStreams cancels the session's own calls that ask for progressive results and whose duringHandover is End. It may be
+// called from any goroutine.
 func (cl *callerSide) EndOwnStreams() {
 	for _, c := range cl.endingStreams() {
 		answer := failure(wamp.ErrCanceled, callerLeavesReason)

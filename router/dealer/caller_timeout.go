@@ -14,35 +14,38 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// callExtras is what only calls with a timeout, calls in pieces and addressed calls need.
+// callExtras holds the state that only some calls need, such as calls with a timeout, progressive calls, traced calls and
+// calls that name their callee.
 type callExtras struct {
 	// mu keeps the answers in order: no progressive result follows the final one.
 	mu       sync.Mutex
 	progress bool // the caller accepts progressive results
-	pieces   bool // the caller sends the call in pieces
+	pieces   bool // the caller sends the call in several CALL messages
 	stopped  bool
-	stream   stream        // of a progressive call
-	timeout  time.Duration // until the first result, and between results
+	stream   stream        // for rechecking the permission of a progressive call
+	timeout  time.Duration // maximum time until the first result, and between results
 	allowed  uint32        // the timeout in milliseconds, without timeoutGrace
-	declared bool          // the timeout is the declared one, and not that of CALL.Options
+	declared bool          // the timeout comes from the declaration, not from CALL.Options
 	// hasOwnTimeout is true if CALL.Options has a timeout, even if the declared one is shorter.
 	hasOwnTimeout bool
 
 	timer    *time.Timer
-	started  backlog.Moment     // of the timer
-	sent     atomic.Int64       // the backlog.Moment of the last Sent
-	streamed atomic.Bool        // a progressive result was sent
-	backlog  *pieceBacklog      // nil while no piece waits
-	span     *tracing.Span      // nil if the call is not sampled
-	wake     context.CancelFunc // wakes the reading goroutine, which waits for memory
-	traceID  [16]byte           // zero without one
-	// inheritedSince is nil unless the call repeats one that a move has handed back. It never changes.
+	started  backlog.Moment // when the timeout began
+	sent     atomic.Int64   // when Sent was last called, as a backlog.Moment
+	streamed atomic.Bool    // a progressive result was sent
+	backlog  *pieceBacklog  // queued messages of a progressive call, or nil
+	span     *tracing.Span  // nil if the call is not traced
+	// wake is called when the call ends. It cancels a wait for memory, or a running meta procedure.
+	wake    context.CancelFunc
+	traceID [16]byte // zero if the call carries no trace context
+	// inheritedSince is when the call began at the client's previous router. It is nil unless the client repeats the call
+	// after a move. It never changes.
 	inheritedSince *time.Time
 	// addressee is the session that the call names as its callee, or 0. It never changes.
 	addressee wamp.ID
-	// addresseeWithdrawn is set if the call is refused because that session is drained, is leaving or has left.
+	// addresseeWithdrawn is true if the call is refused because the callee that it names is drained, is leaving or has left.
 	addresseeWithdrawn atomic.Bool
-	// timedOutWaiting is set if the timeout has withdrawn the call from a queue.
+	// timedOutWaiting is true if the call timed out while it was still queued.
 	timedOutWaiting atomic.Bool
 	// resent is set once the call was lost with a callee and is sent again.
 	resent atomic.Bool
@@ -54,11 +57,12 @@ const timeoutGrace = time.Second
 
 func millis(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// SetHasTimeouts sets whether the realm declares timeouts. Without them, calls skip the lookup.
+// SetHasTimeouts sets whether any procedure of the realm has a declared timeout. If none has, calls skip looking up their
+// timeout.
 func (d *Dealer) SetHasTimeouts(timed bool) { d.hasTimeouts.Store(timed) }
 
-// applyDeclaredTimeout sets the declared timeout of the procedure on cl.call, when the call has
-// none or a longer one.
+// applyDeclaredTimeout sets cl.call.Timeout to the procedure's declared timeout, if the call has no timeout or a longer one.
+// It reports whether it did so.
 func (cl *callerSide) applyDeclaredTimeout() (declared bool) {
 	if !cl.dealer.hasTimeouts.Load() {
 		return false
@@ -85,8 +89,8 @@ func (c *call) startTimer() {
 	}
 }
 
-// TimeoutLeft returns the milliseconds that a callee has if it enforces the timeout. The call must have
-// one. That of a stream applies to each result anew.
+// TimeoutLeft returns the remaining timeout in milliseconds, for a callee that enforces it. The call must have a timeout.
+// For a stream it returns the full timeout, which restarts with each result.
 func (c *call) TimeoutLeft() uint32 {
 	x := c.extras
 	if x.progress {
@@ -101,7 +105,8 @@ func (c *call) expire() {
 		return
 	}
 	withdrawn := c.client.dealer.realm.Withdraw(c.sentNumber.Load())
-	explanation := c.explainTimeout(withdrawn) // it takes the lock of the callee, so it precedes that of the call
+	// This locks the callee's mutex, so it must run before the call's mutex is locked.
+	explanation := c.explainTimeout(withdrawn)
 	c.extras.mu.Lock()
 	ended := c.end()
 	if ended {
@@ -122,7 +127,7 @@ func (c *call) expire() {
 	}
 }
 
-// timeoutAnswer returns the error for a call whose timeout is over. unsent reports that the call has certainly reached no callee.
+// timeoutAnswer returns the error for a call that has timed out. unsent is true if the call has certainly reached no callee.
 func (cl *callerSide) timeoutAnswer(text string, unsent bool) *cluster.Answer {
 	if unsent && cl.session.MarksTimeouts() {
 		return &cluster.Answer{Error: wamp.ErrTimeout, Payload: refusals.TimedOut(text)}
@@ -130,7 +135,7 @@ func (cl *callerSide) timeoutAnswer(text string, unsent bool) *cluster.Answer {
 	return failure(wamp.ErrTimeout, text)
 }
 
-// extendForCallee extends the timeout, since the callee enforces it.
+// extendForCallee adds a grace period to the router's timer, so that a callee that enforces the timeout can answer first.
 func (m *callExtras) extendForCallee() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -140,7 +145,7 @@ func (m *callExtras) extendForCallee() {
 	}
 }
 
-// setWake sets what to call when the call ends while the reading goroutine waits.
+// setWake sets a function to call when the call ends. If the call has already ended, it calls wake at once.
 func (m *callExtras) setWake(wake context.CancelFunc) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -150,7 +155,7 @@ func (m *callExtras) setWake(wake context.CancelFunc) {
 	}
 }
 
-// stop ends the timer and the wait when the call ends. Called with mu held.
+// stop stops the timer and the backlog's goroutine, and calls wake. It is called when the call ends, with mu held.
 func (m *callExtras) stop() {
 	m.stopped = true
 	if m.timer != nil {
@@ -164,8 +169,8 @@ func (m *callExtras) stop() {
 	}
 }
 
-// whereabouts returns whether a call that has timed out was running at a callee, and for how long. Otherwise
-// it returns how long the call has waited. It must be called before the call is interrupted.
+// stateAtTimeout reports whether a timed-out call was running at a callee. since is how long the call has run, or else how
+// long it has waited. It must be called before the call is interrupted.
 func (c *call) whereabouts() (running bool, since time.Duration) {
 	now := backlog.Now()
 	callee := c.callee.Load()
@@ -177,14 +182,15 @@ func (c *call) whereabouts() (running bool, since time.Duration) {
 			return true, inv.age()
 		}
 	}
-	if c.client.dealer.realm.InFlight(c.sentNumber.Load()) { // also after a callee here was lost
+	// The call is at another router, possibly after its callee on this router was lost.
+	if c.client.dealer.realm.InFlight(c.sentNumber.Load()) {
 		return true, time.Duration(now - backlog.Moment(c.extras.sent.Load()))
 	}
 	return false, time.Duration(now - c.since)
 }
 
-// explainTimeout returns what became of a call that has timed out, for its error. It logs a call that waited; one
-// that ran is logged by the router of its callee.
+// explainTimeout returns the part of a timeout's error text that says whether the call ran or waited, and for how long. It
+// logs a call that waited. A call that ran is logged by its callee's router.
 func (c *call) explainTimeout(withdrawn bool) string {
 	running, since := c.whereabouts()
 	since = since.Round(time.Millisecond)
@@ -199,7 +205,7 @@ func (c *call) explainTimeout(withdrawn bool) string {
 	if c.extras.resent.Load() {
 		return "the call waited for another callee, and may have run at one that was lost"
 	}
-	if !withdrawn { // it may be on its way to a callee, or its answer on the way back
+	if !withdrawn { // the call or its answer may be in transit, so the call may have run
 		return fmt.Sprintf("the call waited for a callee for %v", since)
 	}
 	return fmt.Sprintf("the call waited for a callee for %v and did not run", since)

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// trace begins the span of a call. The callee gets its context.
+// trace starts the span of a call, and adds the span's trace context to the details for the callee.
 func (cl *callerSide) trace(c *call, m *wamp.Message) {
 	key, parent := traceOf(m.Dict)
 	span := cl.dealer.tracerFor(m.Dict).Call(parent, cl.dealer.name, strings.Clone(m.URI))

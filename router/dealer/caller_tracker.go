@@ -6,21 +6,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 )
 
-// callTracker records whether a call by a caller on this replica is open, and where it is. Code that ends
-// a call sets over before it reads the location. Code that delivers a call stores the
-// location before it checks whether the call has ended. So a call that has ended is interrupted
-// wherever it is.
+// callTracker records whether a call by a caller on this router is open, and where the call is. Code that ends a call sets
+// the field ended before it reads the location. Code that delivers a call stores the location before it reads ended. So a
+// call that has ended is interrupted wherever it is.
 type callTracker struct {
 	over atomic.Bool
-	// killed is set when the caller canceled the call. With mode kill it waits for the callee's
-	// answer. When another callee gets the call later, the call ends instead.
+	// killed is true if the caller has canceled the call. With mode kill, the call stays open until the callee answers, but
+	// ends if it would be sent to another callee.
 	killed atomic.Bool
-	// callee is the callee when it is on this replica, and invocation the id of the INVOCATION
-	// there; 0 while the call is queued.
+	// callee is the call's callee if that is on this router, and otherwise nil. invocation is the id of the INVOCATION at
+	// that callee, or 0 while the call is queued.
 	callee     atomic.Pointer[calleeSide]
 	invocation atomic.Uint64
-	// sentNumber is the number of the call when it was last sent to another replica; 0 when it was
-	// not.
+	// sentNumber is the number that the cluster assigned when it last queued the call or sent it to another router, or 0.
 	sentNumber atomic.Uint64
 	// copy is set while the call may be sent again after its callee is lost.
 	copy atomic.Pointer[callCopy]
@@ -34,22 +32,22 @@ func (c *callTracker) Sent(number uint64) {
 	for {
 		now := c.sentNumber.Load()
 		if number <= now || c.sentNumber.CompareAndSwap(now, number) {
-			return // of two concurrent numbers the later one is valid
+			return // if calls of Sent race, the higher number wins
 		}
 	}
 }
 
-// deliverable reports whether the call may be delivered.
+// deliverable reports whether the call has neither ended nor been canceled.
 func (c *callTracker) deliverable() bool { return !c.over.Load() && !c.killed.Load() }
 
-// leftCallee records that the callee on this replica returned the call.
+// leftCallee records that the call is no longer at the local callee cl.
 func (c *callTracker) leftCallee(cl *calleeSide) {
 	c.invocation.Store(0)
 	c.callee.CompareAndSwap(cl, nil)
 }
 
-// interrupt cancels the call at its callee, on any replica. With mode Kill it returns false when no
-// callee has the call.
+// interrupt cancels the call at its callee, on any router. It returns false if the call is neither at a local callee nor
+// known to the cluster by a number.
 func (c *callTracker) interrupt(realm Realm, i *cluster.Interruption) bool {
 	cl := c.callee.Load()
 	if cl != nil && cl.Interrupt(i) {
@@ -63,7 +61,7 @@ func (c *callTracker) interrupt(realm Realm, i *cluster.Interruption) bool {
 	return false
 }
 
-// trackerOf returns the tracker of a call by a caller on this replica, or nil.
+// trackerOf returns the tracker of c, or nil if the caller is not on this router.
 func trackerOf(c cluster.Caller) *callTracker {
 	switch c := c.(type) {
 	case *call:

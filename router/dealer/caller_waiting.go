@@ -14,16 +14,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Calls wait in the cluster. This file has what the cluster and their caller ask each other about them.
+// Calls that wait for a callee are queued in package cluster. This file contains the dealer's queries about those queues,
+// and the methods that the queues call on a waiting call.
 
 var _ contract.Caller = (*call)(nil)
 
-// CallsWait reports whether a call of this session waits at this replica for a callee. It may be called from any goroutine.
+// CallsWait reports whether a call of this session is queued at this router for a callee. It may be called from any
+// goroutine.
 func (cl *callerSide) CallsWait() bool {
 	return cl.CallsWaitUntil(time.Time{})
 }
 
-// CallsWaitUntil is like CallsWait, but leaves out the calls whose wait spec.queue ends before a time.
+// CallsWaitUntil is like CallsWait, but ignores calls whose deadline from spec.queue is before t.
 func (cl *callerSide) CallsWaitUntil(t time.Time) bool {
 	var open []uint64
 	cl.mu.Lock()
@@ -59,7 +61,9 @@ func (c *call) Flow(by, attribute string) contract.Flow {
 		value, _ := wamp.Dict(all).Str(attribute)
 		return contract.Flow{Value: value}
 	case s.Info().Protocol == transport.HTTP:
-		return contract.Flow{} // each request has a session, and would get a turn of its own
+		// HTTP callers share one flow. Each request has its own session, and would otherwise get its own turn in the fair
+		// queue.
+		return contract.Flow{}
 	}
 	return contract.Flow{Session: s.ID}
 }
@@ -83,7 +87,7 @@ func (c *call) RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool {
 // Is reports whether the caller's session has this id.
 func (c *call) Is(session wamp.ID) bool { return session == c.client.session.ID }
 
-// Waited adds the wait to the trace of the call.
+// Waited adds a span for the time in the queue to the call's trace.
 func (c *call) Waited(uri string, details wamp.Dict, since time.Time) {
 	d := c.client.dealer
 	if d.tracer != nil {
@@ -92,14 +96,14 @@ func (c *call) Waited(uri string, details wamp.Dict, since time.Time) {
 	}
 }
 
-// Copy returns the payload of the copy that is kept of an idempotent call.
+// Copy returns the payload that is kept for resending an idempotent call, or false if there is none.
 func (c *call) Copy() (wamp.Payload, bool) {
 	s := c.copy.Swap(nil)
 	if s == nil {
 		return wamp.Payload{}, false
 	}
 	payload := s.call.Payload
-	s.bytes = nil // the cluster refers to them, so they are not recycled
+	s.bytes = nil // the cluster now refers to this buffer, so it must not be recycled
 	c.storeCopy(s)
 	return payload, true
 }

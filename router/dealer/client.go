@@ -9,26 +9,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 
-// Client is the dealer's state of one session: its calls as a caller, and its registrations and
-// invocations as a callee. The exported methods belong to the goroutine that reads the connection,
-// except those of [cluster.Callee], Quiesce, Revoke, ApplyDeclared and the counts.
+// Client is the dealer's state of one session: its calls as a caller, and its registrations and invocations as a callee.
+// Only the goroutine that reads the connection may call the exported methods. The exceptions are the methods of
+// [cluster.Callee], Quiesce, Revoke, ApplyDeclared, the methods that return counts, and those whose comment says so.
 //
-// One side reaches the other only through connection.whole.
+// callerSide and calleeSide access each other only through connection.parent.
 type Client struct {
 	connection
 	callerSide
 	calleeSide
 }
 
-// connection is what both sides of a Client share.
+// connection holds the state that the callerSide and the calleeSide of a Client share.
 type connection struct {
-	// whole is the Client of which this is a part. The cluster always gets that as a Callee, and never one side.
+	// parent is the Client that embeds this connection. The cluster always gets the Client as its Callee, never the
+	// calleeSide alone.
 	whole   *Client
 	dealer  *Dealer
 	session *session.Session
 	// memory is the budget for copies of calls. Above Dealer.memoryLimit the next call waits.
 	memory *budget.Budget
-	// dict belongs to the reading goroutine.
+	// dict is a scratch buffer for encoding details. Only the goroutine that reads the connection uses it.
 	dict []byte
 	// mu guards most of the callee's side, and changes of callerSide.calls.
 	mu sync.Mutex
@@ -67,8 +68,8 @@ func (cl *Client) OpenCalls() (calls, invocations int) {
 	return int(cl.callsOpen.Load()), cl.invocations.Len() + int(cl.queuedCalls)
 }
 
-// Leave ends the session. It answers the open invocations, returns queued calls to the cluster, and
-// interrupts the session's own calls. The cluster has removed the registrations before.
+// Leave cleans up after the session has ended. It fails the open invocations, returns queued calls to the cluster, and
+// interrupts the session's own calls. The cluster has already removed the registrations.
 func (cl *Client) Leave() {
 	cl.mu.Lock()
 	suspect, why := cl.findSuspect()
@@ -85,11 +86,13 @@ func (cl *Client) Leave() {
 	cl.returnCalls(back)
 	cl.leaveCalls()
 	if cl.callsOpen.Load() > 0 {
-		cl.session.AwaitDeferred() // deferred answers are counted when they are sent
+		// Wait for the answers that are still being converted, since they are counted only when they are sent.
+		cl.session.AwaitDeferred()
 	}
 }
 
-// withEndCause completes the error text for a call that ends with this session.
+// withEndCause returns the error text for a call that ends with this session. It appends a note to text if the router's
+// drainTimeout has expired.
 func (cl *connection) withEndCause(text string) string {
 	if cl.session.DrainTimedOut.Load() {
 		return text + ": the call outlasted the drainTimeout of a router"
@@ -97,7 +100,7 @@ func (cl *connection) withEndCause(text string) string {
 	return text
 }
 
-// name returns the instance of the session, else its authid.
+// name returns the session's instance name, or its authid if it has none.
 func (cl *connection) name() string {
 	return cmp.Or(cl.session.Identity.Instance, cl.session.Identity.AuthID)
 }

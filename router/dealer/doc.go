@@ -1,13 +1,13 @@
-// Package dealer handles REGISTER, UNREGISTER, CALL, CANCEL, YIELD and ERROR for the sessions of one
-// replica. It passes registrations and calls to the cluster, and sends what the cluster decides as
-// REGISTERED, INVOCATION, INTERRUPT, RESULT and ERROR. The dealer does not choose the callee of a call:
-// the five invocation policies are in router/cluster/registry/policies.go.
+// Package dealer handles REGISTER, UNREGISTER, CALL, CANCEL, YIELD and ERROR for the sessions of one router. It passes
+// registrations and calls to the cluster, and sends the cluster's decisions to clients as REGISTERED, INVOCATION, INTERRUPT,
+// RESULT and ERROR. The dealer does not choose the callee of a call: the five invocation policies are in
+// router/cluster/registry/policies.go.
 //
 // This package is not a public API. Its released names keep working.
 //
-// A [Client] has two sides (client.go). The files caller*.go have the calls that a session makes, beginning with
-// callerSide.Call. The files callee*.go have its registrations and invocations, beginning with calleeSide.Deliver. The
-// other files have what the sides, or all sessions of a realm, share.
+// A [Client] has two sides (client.go). The files caller*.go handle the calls that a session makes, beginning with
+// callerSide.Call. The files callee*.go handle the session's registrations and invocations, beginning with
+// calleeSide.Deliver. The other files contain code and state that both sides, or all sessions of a realm, share.
 //
 // A call uses the [Client] of its caller and that of its callee, and no lock or goroutine that calls
 // share. Clients can rely on this order of messages:
@@ -19,10 +19,10 @@
 //   - every CALL ends in exactly one final RESULT or ERROR, and nothing follows it (caller_call.go,
 //     caller_progress.go).
 //
-// The open calls of a session are in a ring that belongs to the goroutine that reads its connection,
-// so that calls need no lock of their caller. A call that ends on another goroutine only records that it is
-// over, and its slot is reused (package ring). caller_tracker.go tracks where a call is, for those that end
-// early.
+// The open calls of a session are kept in a table (package ring) that only the *reading goroutine* changes: the goroutine
+// that reads the session's connection. So a call can end without taking its caller's mutex. A call that ends on another
+// goroutine only sets a flag, and its entry is reused later. caller_tracker.go tracks the location of each call, so that a
+// call that ends early can be interrupted.
 //
 // Features that a call does not use cost nothing: options are parsed only when there are some, timers
 // and a lock exist only for calls with a timeout or progressive results, and a call is copied only when
@@ -32,16 +32,18 @@
 //
 //   - A call that is canceled, times out or loses its caller is interrupted (callee_interrupt.go). The cluster sends the
 //     cancellation along the path that the call took.
-//   - caller_pieces.go and callee_pace.go handle progressive calls and results.
+//   - caller_pieces.go and callee_pace.go handle progressive calls and results. Each CALL message of a progressive call is a
+//     *piece*.
 //   - A call that its callee answers with wamp.error.unavailable goes to another callee (callee_reroute.go).
 //   - The caller's dealer keeps a copy of an idempotent call, and sends it again if the call is lost (caller_resend.go). It
-//     gives up early on a call that seems to end its callees (suspect.go).
-//   - The queue in callee_concurrency.go has accepted calls that arrived before REGISTERED or before a mark of package
-//     ordering.
+//     gives up early on a call that seems to crash or disconnect its callees (suspect.go).
+//   - The queue in callee_concurrency.go holds accepted calls that arrived before REGISTERED, or that overtook an earlier
+//     call of the same caller (package ordering).
 //
-// Copies of calls count for the memory budget of their session (memory.go). The cluster returns a Waiter only when
-// there is no memory to copy a call. The dealer then waits, reads nothing meanwhile, and calls again.
+// Copies of calls are charged to the memory budget of their session (memory.go). The cluster returns a Waiter only when
+// there is no memory to copy a call. The dealer then waits without reading the caller's connection, and passes the call to
+// the cluster again.
 //
-// A registration is provisional from REGISTER on, since calls can arrive before its confirmation. Its permission is
-// checked again before REGISTERED, as it may have changed.
+// A registration is provisional from REGISTER on, since calls can arrive before its confirmation. The permission to register
+// is checked again right after REGISTERED, as it may have changed.
 package dealer

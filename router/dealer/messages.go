@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// messages recycles outgoing messages of senders other than the goroutine that reads the
-// connection. Without it each would be allocated, since a connection is behind an interface.
+// messages is a pool of outgoing messages, which any goroutine may use. Without it each message would be allocated on the
+// heap, since it is passed to the connection through an interface.
 var messages = sync.Pool{New: func() any { return new(wamp.Message) }}
 
 func send(s *session.Session, via *backlog.Via, m wamp.Message) error {
@@ -24,8 +24,8 @@ func send(s *session.Session, via *backlog.Via, m wamp.Message) error {
 	return err
 }
 
-// formatToExtend returns the serialization in which entries are added to details for a session. Large details keep their
-// own, and are converted when they are sent.
+// formatToExtend returns the serialization in which to rebuild details with more entries for s. That is the session's
+// serialization, except that large details keep theirs, and are converted when they are sent.
 func formatToExtend(s *session.Session, details wamp.Dict) wamp.Format {
 	if len(details.Raw) > backlog.LinkWork {
 		return details.Format
@@ -42,12 +42,12 @@ func failure(uri, text string) *cluster.Answer {
 	return &cluster.Answer{Error: uri, Payload: textPayload(text)}
 }
 
-// notExecuted returns the answer for a call of a session at this router that no callee has got.
+// notExecuted returns an error answer that is marked as not executed, for a local caller's call that has reached no callee.
 func notExecuted(uri, text string) *cluster.Answer {
 	return &cluster.Answer{Error: uri, Payload: refusals.Payload(uri, text)}
 }
 
-// piece is a further piece of a progressive call.
+// piece holds a later CALL message of a progressive call while the message is queued.
 type piece struct {
 	payload wamp.Payload
 	flags   cluster.CallFlags
@@ -55,8 +55,8 @@ type piece struct {
 
 func (p piece) size() int { return copyHead + p.payload.Size() }
 
-// endedByPolicyKey is the keyword argument of the error for a call whose duringHandover is End. The caller's router, which
-// may be another one, counts no failure for it.
+// endedByPolicyKey is the keyword argument that marks the error of a call that was ended because its duringHandover is End.
+// The caller's router, which may not be the callee's, does not count such a call as failed.
 const endedByPolicyKey = "ended_by_handover"
 
 var endedByPolicy = wamp.MustDict(wamp.MessagePack, map[string]any{endedByPolicyKey: true}).Raw

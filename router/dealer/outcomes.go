@@ -1,6 +1,6 @@
 package dealer
 
-// Ended returns how many calls ended in each way, and how many took longer than the target. It is much cheaper
+// Ended returns the number of calls with each outcome, and the number that exceeded the latency target. It is much cheaper
 // than Counts.
 func (f *Figures) Ended() (byOutcome [outcomes]uint64, late uint64) {
 	for i := range f.shards {

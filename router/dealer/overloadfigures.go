@@ -14,14 +14,14 @@ func (f *Figures) countQueueRefusal() {
 	}
 }
 
-// countGivenUp counts a call that its caller has canceled or left before any result. f may be nil.
+// countGivenUp counts a call whose caller canceled it or disconnected before any result. f may be nil.
 func (f *Figures) countGivenUp() {
 	if f != nil {
 		countShed(&f.givenUp)
 	}
 }
 
-// countShed counts a call in a meter, which it creates for the first one.
+// countShed counts a refused or given-up call in meter, and creates the meter at the first use.
 func countShed(meter *atomic.Pointer[shedding.Meter]) {
 	if meter.Load() == nil {
 		meter.CompareAndSwap(nil, new(shedding.Meter))
@@ -29,7 +29,8 @@ func countShed(meter *atomic.Pointer[shedding.Meter]) {
 	meter.Load().Refused(time.Now())
 }
 
-// RecentlyGivenUp returns how many calls their callers have canceled or left in the last minute, before any result.
+// RecentlyGivenUp returns the number of calls in the last minute whose callers canceled them or disconnected before any
+// result.
 func (f *Figures) RecentlyGivenUp() uint64 { return f.givenUp.Load().Counts(time.Now()).Recent }
 
 // QueueRefusals returns the counts of the calls that the queue of the procedure has refused.

@@ -54,7 +54,8 @@ func copyPassthru(w *wamp.DictWriter, from wamp.Dict) {
 	}
 }
 
-// lacksAlgorithm reports whether a payload is transparent although the details do not say so. Such a message is invalid.
+// lacksAlgorithm reports whether payload is an opaque value, as in payload transparency, although details contain no
+// enc_algo. Such a message is invalid.
 func lacksAlgorithm(payload wamp.Payload, details wamp.Dict) bool {
 	args := wamp.Value{Format: payload.Format, Raw: payload.Args}
 	if !args.Scalar() {
@@ -68,9 +69,9 @@ func isPassthruAttribute(key string) bool {
 	return strings.HasPrefix(key, "ppt_") || strings.HasPrefix(key, "enc_")
 }
 
-// isCustom reports whether an option of CALL is forwarded to the callee as it is. Names that begin with
-// an underscore are left to implementations (WAMP basic profile, "Extensibility"). Those of the W3C
-// trace context have that form, or their own. The term is the router's, since callees trust it.
+// isCustom reports whether an option of CALL is forwarded to the callee unchanged. That applies to the W3C trace context, and
+// to names of at least four bytes that begin with an underscore, which are left to implementations (WAMP basic profile,
+// "Extensibility"). It does not apply to _term: callees trust that detail, so only the router may set it.
 func isCustom(key string) bool {
 	return len(key) > 3 && key[0] == '_' && key != termDetail || key == "traceparent" || key == "tracestate"
 }

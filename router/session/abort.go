@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// abort reports a refusal and returns its ABORT, or nil when the client has closed the connection.
-// Only for the goroutine that reads the connection, and for open sessions: see abortJoining.
+// abort reports r to Config.Ended, and returns the ABORT for it. It returns nil if the client has closed the connection.
+// While Router.Join may be running, goroutines other than the connection's reader must use abortJoining instead.
 func (s *Session) abort(r *Refusal) *wamp.Message {
 	if r.URI == "" {
 		return nil
@@ -19,7 +19,8 @@ func (s *Session) abort(r *Refusal) *wamp.Message {
 	return s.abortMessage(r)
 }
 
-// abortJoining is abort for other goroutines, while Router.Join may be setting realm and id.
+// abortJoining is like abort, but does not read the session's realm and id, which Router.Join may be setting on another
+// goroutine.
 func (s *Session) abortJoining(r *Refusal) *wamp.Message {
 	s.report(r, false)
 	return s.abortMessage(r)
@@ -42,8 +43,8 @@ func (s *Session) abortMessage(r *Refusal) *wamp.Message {
 
 func goodbye(reason string) *wamp.Message { return &wamp.Message{Type: wamp.Goodbye, URI: reason} }
 
-// Refuse answers a request of the client with ERROR. The text is its only argument, and is left out
-// when it exceeds the client's maximum message size.
+// Refuse answers a request of the client with ERROR. text is the ERROR's only argument, and is left out if the message would
+// exceed the client's maximum message size.
 func (s *Session) Refuse(of wamp.MessageType, request wamp.ID, uri, sentence string) {
 	refusal := &wamp.Message{
 		Type: wamp.Error, Of: of, Request: request, URI: uri,
@@ -55,8 +56,8 @@ func (s *Session) Refuse(of wamp.MessageType, request wamp.ID, uri, sentence str
 	}
 }
 
-// sendClosing sends an ABORT or GOODBYE. Clients on RawSocket announce a maximum message size. When
-// the text is too long for it, it is shortened or left out.
+// sendClosing sends an ABORT or GOODBYE. If that exceeds the maximum message size that a RawSocket client has announced, its
+// text is shortened or left out.
 func (s *Session) sendClosing(m *wamp.Message) {
 	if !s.Finishes() {
 		s.outlet.close()
@@ -71,7 +72,7 @@ func (s *Session) sendClosing(m *wamp.Message) {
 	}
 }
 
-// firstHalf returns about half of a text, or "" for a short one.
+// firstHalf returns the first half of text, cut at a rune boundary, or "" if that would be shorter than 32 bytes.
 func firstHalf(text string) string {
 	n := len(text) / 2
 	for n > 0 && !utf8.RuneStart(text[n]) {
@@ -83,9 +84,9 @@ func firstHalf(text string) string {
 	return text[:n]
 }
 
-// closingMessage returns the message for a client whose connection the transport ends, or nil when
-// the session is over and the client knows. It never blocks, since the caller may be the sender of
-// the message that exceeded a limit.
+// closingMessage returns the ABORT or GOODBYE to send when the transport closes the connection with the error why. It
+// returns nil if no message is needed, for example because the session has already ended. It never blocks, since it may run
+// on the goroutine whose message exceeded a limit.
 func (s *Session) closingMessage(why error) *wamp.Message {
 	uri := ""
 	var end *transport.CloseError

@@ -7,13 +7,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Crossbar reports whether the client gets the answers of Crossbar.io where these differ from the
-// WAMP specification, by the current rules. It may be called from any goroutine.
+// Crossbar reports whether the session's realm currently imitates Crossbar.io where that differs from the WAMP
+// specification. It may be called from any goroutine.
 func (s *Session) Crossbar() bool { return s.Access != nil && s.Access.Load().Crossbar() }
 
-// TrustLevel returns the trust level of the session's role, by the current rules; ok is false when
-// the role has none. It is part of INVOCATION and EVENT (WAMP advanced profile, "Call Trust
-// Levels", "Publication Trust Levels"). It may be called from any goroutine.
+// TrustLevel returns the current trust level of the session's role; ok is false if the role has none. The level is sent in
+// INVOCATION and EVENT (WAMP advanced profile, "Call Trust Levels", "Publication Trust Levels"). It may be called from any
+// goroutine.
 func (s *Session) TrustLevel() (level uint64, ok bool) {
 	return s.Role().TrustLevel()
 }
@@ -22,8 +22,8 @@ func (s *Session) TrustLevel() (level uint64, ok bool) {
 // nil. Every URI in a request is checked here. It may be called from any goroutine.
 func (s *Session) CheckURI(uri string, match wamp.Match) error { return s.cfg.URIs.Check(uri, match) }
 
-// URIFits checks only the length of the reason with which a client ends something: many clients
-// send a sentence in place of a URI.
+// URIFits is like CheckURI, but checks only the length. It is used for fields such as the reason of GOODBYE, where many
+// clients send a sentence instead of a URI.
 func (s *Session) URIFits(uri string) error { return s.cfg.URIs.Fits(uri) }
 
 // Attribute returns an attribute that the client sent in HELLO.Details, or how it was authenticated
@@ -50,9 +50,8 @@ func (s *Session) Attribute(name string) string {
 // Has reports whether the client announced all features in f.
 func (s *Session) Has(f Features) bool { return s.protocol.Features.Has(f) }
 
-// Continues reports whether the CALL that is being handled is a further piece of the call with the
-// same id (WAMP advanced profile, "Progressive Call Invocations"), which may have ended. Only
-// during Handler.Handle.
+// Continues reports whether the CALL that is being handled continues an earlier call with the same id (WAMP advanced
+// profile, "Progressive Call Invocations"). That call may have ended. The result is valid only during Handler.Handle.
 func (s *Session) Continues() bool { return s.continues }
 
 // Info returns the properties of the connection.

@@ -9,8 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Autobahn|Python ends its session at some payloads that other clients accept, so one caller could end every callee of a
-// pool. The router refuses exactly those, and only for that library. The project's Python package reads them.
+// Autobahn|Python ends its session when it receives certain payloads that other clients accept, so one caller could
+// disconnect every callee of a pool. The router refuses to send exactly those payloads, and only to that library. This
+// project's Python package can read them.
 
 const (
 	// cryptoboxFeature identifies Autobahn|Python, which sends no agent in HELLO.
@@ -20,7 +21,7 @@ const (
 )
 
 var (
-	// These follow is_valid_enc_algo and is_valid_enc_serializer in autobahn/wamp/message.py.
+	// These patterns match is_valid_enc_algo and is_valid_enc_serializer in autobahn/wamp/message.py.
 	knownAlgorithm  = regexp.MustCompile(`^(cryptobox|mqtt|xbr|x_([a-z][0-9a-z_]+)?)$`)
 	knownSerializer = regexp.MustCompile(`^(json|msgpack|cbor|ubjson|flatbuffers|x_([a-z][0-9a-z_]+)?)$`)
 
@@ -29,7 +30,8 @@ var (
 		"enc_serializer that it knows", wamp.ErrUnrepresentable)
 )
 
-// checkForAutobahn returns an error if Autobahn|Python would end its session at a message in its serialization.
+// checkForAutobahn returns an error if Autobahn|Python would end its session on receiving m. m must already be in the
+// client's serialization.
 func checkForAutobahn(m *wamp.Message) error {
 	if m.Type != wamp.Invocation && m.Type != wamp.Event && m.Type != wamp.Result && m.Type != wamp.Error {
 		return nil
@@ -47,7 +49,8 @@ func checkForAutobahn(m *wamp.Message) error {
 	return nil
 }
 
-// checkEncodedForAutobahn is checkForAutobahn for an encoded message, which it decodes only if that may be transparent.
+// checkEncodedForAutobahn is like checkForAutobahn, for an encoded message. It decodes the message only if that may use
+// payload transparency (enc_algo).
 func checkEncodedForAutobahn(f wamp.Format, message []byte) error {
 	var m wamp.Message
 	if bytes.Contains(message, []byte("_algo")) && wamp.Decode(f, message, &m) == nil {
@@ -74,7 +77,7 @@ func isReadableTransparent(payload wamp.Value, details wamp.Dict) bool {
 	return !isText(payload)
 }
 
-// isText reports whether a value is a string that does not stand for binary data.
+// isText reports whether v is a text string, as opposed to binary data that is encoded as a JSON string.
 func isText(v wamp.Value) bool {
 	if v.Format == wamp.JSON && bytes.HasPrefix(v.Raw, []byte(`"`+escapedNUL)) {
 		return false
@@ -83,7 +86,8 @@ func isText(v wamp.Value) bool {
 	return ok
 }
 
-// hasBadBase64 reports whether valid JSON has a string, other than a key, that begins with NUL and that Python cannot decode.
+// hasBadBase64 reports whether text, which is valid JSON, contains a binary value (a string that begins with NUL) whose
+// base64 Python cannot decode. Object keys are ignored.
 func hasBadBase64(text []byte) bool {
 	for {
 		at := bytes.Index(text, []byte(escapedNUL))
@@ -100,7 +104,7 @@ func hasBadBase64(text []byte) bool {
 	}
 }
 
-// endOfString returns the index behind the closing quote of the JSON string that contains the given index.
+// endOfString returns the index after the closing quote of the JSON string that contains text[at].
 func endOfString(text []byte, at int) int {
 	for {
 		length := bytes.IndexByte(text[at:], '"')
@@ -116,7 +120,7 @@ func endOfString(text []byte, at int) int {
 	}
 }
 
-// isBase64Digit is indexed by a byte.
+// isBase64Digit is a lookup table that is true for the 64 characters of standard base64.
 var isBase64Digit = func() (table [256]bool) {
 	for _, c := range []byte("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/") {
 		table[c] = true
@@ -135,8 +139,8 @@ func skipBase64Groups(text []byte) []byte {
 	return text
 }
 
-// pythonDecodes reports whether base64.b64decode accepts a quoted JSON string that begins with NUL. That function skips other
-// ASCII characters, and ignores digits behind a complete padding.
+// pythonDecodes reports whether Python's base64.b64decode accepts a quoted JSON string that begins with NUL. b64decode skips
+// ASCII characters outside the base64 alphabet, and ignores digits after a complete padding.
 func pythonDecodes(quoted []byte) bool {
 	text := quoted[len(`"`+escapedNUL):]
 	if bytes.IndexByte(text, '\\') >= 0 {

@@ -9,18 +9,20 @@ import (
 const (
 	// maxInbox bounds the bytes of the waiting requests of a session. A single request may be larger.
 	maxInbox = 1 << 20
-	// requestSize is about what a waiting request takes beside its message.
+	// requestOverhead is the approximate memory, in bytes, that a waiting request uses in addition to its message.
 	requestSize = 512
-	// inboxPoll is how often a session that is not read checks for what does not wake it.
+	// inboxPoll is the interval at which a session that has stopped reading rechecks conditions that do not call Wake, such
+	// as free memory.
 	inboxPoll = 50 * time.Millisecond
-	// stuckAfter is how long a full inbox may stand still before it counts as deadlocked.
+	// stuckAfter is how long a full inbox may make no progress before it counts as deadlocked.
 	stuckAfter = 2 * changesWait
-	// lastRequestsWait is how long waiting requests delay the end of the calls of a client that has left.
+	// lastRequestsWait is how long the router handles the waiting requests of a client that has left, before it ends that
+	// client's calls and invocations.
 	lastRequestsWait = 100 * time.Millisecond
 )
 
-// reserve takes memory for a message of a waiting request. It waits until there is some, which slows the
-// client down. It reports false if the request has left the inbox meanwhile.
+// reserve reserves memory for a message of the waiting request r. It blocks until there is enough, which slows the client
+// down. It returns false if r has left the inbox meanwhile.
 func (s *Session) reserve(r *request, size int) bool {
 	size += requestSize
 	s.advanceUntil(func() bool {
@@ -43,8 +45,9 @@ func (s *Session) release(r *request) {
 	r.bytes = 0
 }
 
-// breakDeadlock refuses the newest call if the inbox may wait for a message that is not read. It
-// reports whether it did. Other requests need not be refused, since their waits are bounded.
+// breakDeadlock refuses the newest waiting CALL if the full inbox is stuck, and may depend on a message that is still unread
+// in the connection. It reports whether it refused a call. Other requests need not be refused, since their waits are
+// bounded.
 func (s *Session) breakDeadlock() bool {
 	in, patience := s.inbox, stuckAfter
 	if in.notReady {
@@ -63,7 +66,7 @@ func (s *Session) breakDeadlock() bool {
 	return false
 }
 
-// advanceUntil handles waiting requests without reading, until done reports true or none is left.
+// advanceUntil handles waiting requests without reading the connection, until done returns true or the inbox is empty.
 // Before each wait it calls unblock, which reports whether it removed a request.
 func (s *Session) advanceUntil(done, unblock func() bool) {
 	if done() {
@@ -86,8 +89,9 @@ func (s *Session) advanceUntil(done, unblock func() bool) {
 	}
 }
 
-// finishWaiting handles the requests that a client sent before it left. Its calls and invocations wait
-// for them only shortly. Publications are worth the rest of the wait, since they need no session.
+// finishWaiting handles the requests that are still in the inbox after the client has left. After lastRequestsWait, it ends
+// the client's calls and invocations, and drops all requests except publications. Those are still useful without the
+// session.
 func (s *Session) finishWaiting() {
 	giveUp, late := time.Now().Add(lastRequestsWait), false
 	s.advanceUntil(func() bool { return s.inbox == nil }, func() bool {

@@ -9,15 +9,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// changesWait bounds how long a message waits for earlier changes of its session.
+// changesWait bounds how long a CALL or PUBLISH waits for its session's earlier registrations and subscriptions to take
+// effect.
 const changesWait = time.Second
 
-// changes are the REGISTERs, UNREGISTERs and SUBSCRIBEs of a session without an answer, and its on_join.
-// They must be in effect on every replica for the calls and events that the client sends after them,
-// even when the client does not wait for the answers.
+// changes tracks a session's pending changes to the routing state: its unanswered REGISTERs, UNREGISTERs and SUBSCRIBEs, and
+// its on_join event. They must be in effect on every router before the client's later calls and publications are handled,
+// even if the client does not wait for the answers.
 type changes struct {
 	open     atomic.Int32
-	timedOut atomic.Bool // the last wait took too long
+	timedOut atomic.Bool // the last wait exceeded changesWait
 
 	mu   sync.Mutex
 	wait *changeWait // nil while no message waits
@@ -28,15 +29,15 @@ type changeWait struct {
 	late *time.Timer
 }
 
-// BeginChange records a change before it is requested. EndChange records its answer, and may be
-// called from any goroutine.
+// BeginChange records that the session is about to request a change to the routing state, such as a registration. Its later
+// calls and publications wait for the matching EndChange.
 func (s *Session) BeginChange() {
 	if s.changes.open.Add(1) == 1 {
 		s.changes.timedOut.Store(false)
 	}
 }
 
-// EndChange ends what BeginChange began.
+// EndChange records that a change from BeginChange has completed. It may be called from any goroutine.
 func (s *Session) EndChange() {
 	if s.changes.open.Add(-1) == 0 {
 		s.endChangeWait()
@@ -55,7 +56,8 @@ func (s *Session) endChangeWait() {
 	}
 }
 
-// beginChangeWait returns nil if there is nothing to wait for.
+// beginChangeWait starts or joins the wait for the session's pending registrations and subscriptions. It returns nil if none
+// is pending, or if the wait has already timed out.
 func (s *Session) beginChangeWait() *changeWait {
 	c := &s.changes
 	c.mu.Lock()
@@ -72,13 +74,14 @@ func (s *Session) beginChangeWait() *changeWait {
 	return c.wait
 }
 
-// inEffect reports whether the changes that a request depends on are in effect. After false, Wake follows.
+// changesInEffect reports whether m can be handled without waiting for the session's pending registrations and
+// subscriptions. After a false result, Wake is called when the wait ends.
 func (s *Session) inEffect(m *wamp.Message) bool {
 	return s.changes.open.Load() == 0 || m.Type != wamp.Call && m.Type != wamp.Publish || s.beginChangeWait() == nil
 }
 
-// AwaitChanges waits until the changes that the client requested are in effect, for at most a
-// second. For CALL and PUBLISH they are when Handler.Handle is called.
+// AwaitChanges waits up to a second until the client's pending registrations and subscriptions are in effect. For CALL and
+// PUBLISH, the session has already waited before it calls Handler.Handle.
 func (s *Session) AwaitChanges() {
 	if w := s.beginChangeWait(); w != nil {
 		s.conn.Via().BeforeWait()

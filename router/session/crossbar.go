@@ -11,11 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// CloseNormal is the reason of GOODBYE with which Crossbar.io ends a session without a fault. Components
-// of Autobahn|Python treat others as an error.
+// CloseNormal is the GOODBYE reason with which Crossbar.io ends a session normally. Autobahn|Python's components treat any
+// other reason as an error.
 const CloseNormal = "wamp.close.normal"
 
-// farewellReason returns the reason in the answer to the client's GOODBYE.
+// goodbyeReplyReason returns the reason for the GOODBYE with which the router answers the client's GOODBYE.
 func (s *Session) farewellReason() string {
 	if s.Crossbar() {
 		return CloseNormal
@@ -23,7 +23,8 @@ func (s *Session) farewellReason() string {
 	return wamp.CloseGoodbyeAndOut
 }
 
-// TimeoutURI returns the error of a call whose time is over. HTTP requests keep the one for the status 504.
+// TimeoutURI returns the error URI for a call that has timed out. A realm that imitates Crossbar.io uses
+// wamp.error.canceled, except for HTTP requests, which need wamp.error.timeout to get status 504.
 func (s *Session) TimeoutURI() string {
 	if s.Crossbar() && s.Info().Protocol != transport.HTTP {
 		return wamp.ErrCanceled
@@ -31,7 +32,7 @@ func (s *Session) TimeoutURI() string {
 	return wamp.ErrTimeout
 }
 
-// CrossbarTransport is Transport with the fields of Crossbar.io. The headers become its
+// CrossbarTransport is like Transport, but adds the fields that Crossbar.io reports. headers becomes the field
 // http_headers_received.
 func (s *Session) CrossbarTransport(headers http.Header) map[string]any {
 	info, about := s.Info(), s.Transport()
@@ -68,11 +69,12 @@ func HeaderDetails(headers http.Header) map[string]any {
 	return details
 }
 
-// maxPublicHeader bounds a header that every replica stores for a session, in bytes.
+// maxPublicHeader is the maximum size, in bytes, of an HTTP header in PublicTransport. Every router stores these headers for
+// each session.
 const maxPublicHeader = 256
 
-// PublicTransport returns the description of the connection for other clients, in the dialect of the
-// realm. It has no headers with credentials.
+// PublicTransport returns the description of the connection that other clients may see, in Crossbar.io's format if the realm
+// imitates Crossbar.io. It contains no headers with credentials.
 func (s *Session) PublicTransport() map[string]any {
 	if !s.Crossbar() {
 		return s.Transport()
@@ -84,7 +86,8 @@ func (s *Session) PublicTransport() map[string]any {
 	public := http.Header{}
 	for _, name := range []string{"Origin", "User-Agent", "X-Forwarded-For"} {
 		if value := strings.Join(all.Values(name), ", "); value != "" {
-			public.Set(name, value[max(0, len(value)-maxPublicHeader):]) // proxies append the address that they saw
+			// Keep the end of a long value, since proxies append the address that they saw.
+			public.Set(name, value[max(0, len(value)-maxPublicHeader):])
 		}
 	}
 	return s.CrossbarTransport(public)

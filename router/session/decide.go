@@ -14,37 +14,38 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// accessState is the part of a session for access decisions. Except for the cache and lastRole it belongs to the
-// goroutine that reads the connection.
+// accessState holds a session's authorization state. Except for cache and lastRole, only the goroutine that reads the
+// connection uses it.
 type accessState struct {
 	cache    access.Cache
 	lastRole atomic.Pointer[roleIn]
-	// prefetched has the answers for the message that is handled next, or is nil. Each is used once.
+	// prefetched lists the authorizer's answers that were fetched while the current message waited in the inbox, or is nil.
+	// Each answer is used once.
 	prefetched *reply
-	// lastAnswer is the authorizer's part in the last decision, or nil.
+	// lastAnswer is the authorizer's answer that the last Decide used, or nil if it needed none.
 	lastAnswer *access.Answer
 }
 
-// reply is a question with its answer.
+// reply is a question to an authorizer, with the authorizer's answer.
 type reply struct {
 	question *access.Question
 	answer   *access.Answer
-	// next is the reply to questions.second of the same message, or nil.
+	// next is the reply to the second question about the same message (questions.second), or nil.
 	next *reply
 }
 
-// questions are what an authorizer has to answer before a message can be handled. Each may be nil.
+// questions holds the questions that an authorizer must answer before a message can be handled. Each may be nil.
 type questions struct {
-	// own is about the URI of the message.
+	// own asks for the permission for the message's own URI.
 	own *access.Question
-	// second is about the further URI for which a CALL needs a permission; see secondURI.
+	// second asks for the additional permission that some calls need; see secondURI.
 	second *access.Question
 }
 
 func (q questions) empty() bool { return q.own == nil && q.second == nil }
 
-// Decide returns what the session may do by the current rules, and the authorizer's answer if one was
-// needed. It waits for that answer. Only for the goroutine that reads the connection.
+// Decide authorizes r by the realm's current permissions. If an authorizer has to decide, Decide waits for its answer and
+// returns that too. Only the goroutine that reads the connection may call it.
 func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, *access.Answer) {
 	d := access.Decide(s.Role(), r, nil)
 	early := s.takePrefetched(r)
@@ -58,10 +59,10 @@ func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, 
 		s.Via().BeforeWait()
 		s.lastAnswer = s.answerTo(*d.Ask, r, options)
 	}
-	return access.Decide(s.Role(), r, s.lastAnswer), s.lastAnswer // the rules may have changed meanwhile
+	return access.Decide(s.Role(), r, s.lastAnswer), s.lastAnswer // look the role up again: it may have changed during the wait
 }
 
-// takePrefetched returns the next prefetched reply if it is about a request, or nil.
+// takePrefetched removes and returns the first prefetched authorizer reply if it is about r. Otherwise it returns nil.
 func (s *Session) takePrefetched(r access.Request) *reply {
 	early := s.prefetched
 	if early == nil || early.question.Request != r {
@@ -71,12 +72,12 @@ func (s *Session) takePrefetched(r access.Request) *reply {
 	return early
 }
 
-// LastAnswer returns the authorizer's part in the last decision, or nil. Only for the goroutine that reads the
-// connection.
+// LastAnswer returns the authorizer's answer that the last Decide used, or nil if it needed none. Only the goroutine that
+// reads the connection may call it.
 func (s *Session) LastAnswer() *access.Answer { return s.lastAnswer }
 
-// Outdated reports whether an authorizer has to decide again on an earlier request: the rules have
-// changed, or its answers were cleared or dropped. It may be called from any goroutine.
+// Outdated reports whether an authorizer must be asked again about the earlier request r, because the realm's permissions
+// have changed or the answer last was invalidated. It may be called from any goroutine.
 func (s *Session) Outdated(r access.Request, last *access.Answer) bool {
 	if !s.cfg.Authorizers.Current(last) || s.cache.Dropped(last) {
 		last = nil
@@ -84,12 +85,12 @@ func (s *Session) Outdated(r access.Request, last *access.Answer) bool {
 	return access.Decide(s.Role(), r, last).Ask != nil
 }
 
-// DropAnswers outdates all that authorizers have answered about the session. Only for the goroutine that reads the
-// connection.
+// DropAnswers invalidates all authorizer answers about the session. Only the goroutine that reads the connection may call
+// it.
 func (s *Session) DropAnswers() { s.cache.Drop() }
 
-// Reconsider asks the authorizer about an earlier request. If the authorizer of the last answer fails,
-// that answer stays and settled is false. It may be called from any goroutine.
+// Reconsider asks the authorizer again about the earlier request r. If the authorizer that gave the answer last now fails,
+// Reconsider returns last, and settled is false. It may be called from any goroutine.
 func (s *Session) Reconsider(r access.Request, last *access.Answer) (answer *access.Answer, settled bool) {
 	by := access.Decide(s.Role(), r, nil).Ask
 	if by == nil {
@@ -118,8 +119,8 @@ func (s *Session) answerTo(by auth.Authorizer, r access.Request, options wamp.Di
 	return s.ask(access.NewQuestion(by, r, options)).answer
 }
 
-// questionsFor returns what an authorizer has to answer before a message can be handled. Only for
-// the goroutine that reads the connection.
+// questionsFor returns the questions that an authorizer must answer before m can be handled. Only the goroutine that reads
+// the connection may call it.
 func (s *Session) questionsFor(m *wamp.Message) questions {
 	role := s.Role()
 	if !role.HasAuthorizer() || s.Authorize != nil || s.cfg.Authorizers == nil {
@@ -149,8 +150,8 @@ func (s *Session) questionsFor(m *wamp.Message) questions {
 	return q
 }
 
-// questionAbout returns the question about a request. If permissions or a cached answer decide, it returns nil, and
-// reports whether they refuse the request.
+// questionAbout returns the question to send to the authorizer about r. If the role's permissions or a cached answer already
+// decide r, it returns nil, and reports whether they refuse r.
 func (s *Session) questionAbout(role *auth.Role, r access.Request, options wamp.Dict) (_ *access.Question, refused bool) {
 	d := access.Decide(role, r, nil)
 	if d.Ask == nil {
@@ -163,8 +164,9 @@ func (s *Session) questionAbout(role *auth.Role, r access.Request, options wamp.
 	return nil, d.With(answer).Refuses(r.Action)
 }
 
-// secondURI returns the URI that a caller must be allowed to call besides that of its CALL, or "". Both steps of an
-// addressed call need the permissions for the called procedure and for addressed.FindProcedure.
+// secondURI returns the URI that a caller must be allowed to call in addition to the URI of its CALL, or "". Looking up a
+// procedure's callees and calling a specific callee each need two permissions: for that procedure and for
+// addressed.FindProcedure.
 func secondURI(call *wamp.Message) string {
 	if call.URI == addressed.FindProcedure {
 		return addressed.ProcedureIn(call.Payload)
@@ -179,8 +181,8 @@ var requestActions = map[wamp.MessageType]auth.Action{
 	wamp.Call: auth.Call, wamp.Register: auth.Register, wamp.Publish: auth.Publish, wamp.Subscribe: auth.Subscribe,
 }
 
-// askInTurn waits for the answers to questions that are not empty. It leaves the second out if the answer to the first
-// refuses the message. It may be called from any goroutine.
+// askInOrder sends the questions of q, which must not be empty, to the authorizer and waits for the answers. It skips the
+// second question if the first answer refuses the message. It may be called from any goroutine.
 func (s *Session) askInTurn(q questions) *reply {
 	if q.own == nil {
 		return s.ask(q.second)
@@ -192,7 +194,7 @@ func (s *Session) askInTurn(q questions) *reply {
 	return own
 }
 
-// ask waits for the answer to a question. It may be called from any goroutine.
+// ask sends q to the authorizer and waits for the answer. It may be called from any goroutine.
 func (s *Session) ask(q *access.Question) *reply {
 	who := &s.Identity
 	about := map[string]any{
@@ -213,17 +215,17 @@ func (s *Session) ask(q *access.Question) *reply {
 	return &reply{question: q, answer: answer}
 }
 
-// Role returns the session's role in the current rules, or nil. It may be called from any goroutine.
+// Role returns the session's role in the realm's current configuration, or nil. It may be called from any goroutine.
 func (s *Session) Role() *auth.Role { return s.RoleIn(s.Access.Load()) }
 
-// roleIn is the role of a session in some rules.
+// cachedRole caches the result of RoleIn for one version of the realm's configuration.
 type roleIn struct {
 	rules *auth.Realm
 	role  *auth.Role
 }
 
-// RoleIn returns the session's role in some rules, with the permissions for its authid and attributes, or nil. It may
-// be called from any goroutine.
+// RoleIn returns the session's role as rules defines it, with the permissions for the session's authid and attributes. It
+// returns nil if rules has no such role. It may be called from any goroutine.
 func (s *Session) RoleIn(rules *auth.Realm) *auth.Role {
 	if last := s.lastRole.Load(); last != nil && last.rules == rules {
 		return last.role
@@ -235,17 +237,18 @@ func (s *Session) RoleIn(rules *auth.Realm) *auth.Role {
 	return role
 }
 
-// Actions is Decide for a URI and the options of the message that is being handled.
+// Actions authorizes action on uri, and returns the set of actions that the decision allows. It calls Decide with the
+// options of the message that is being handled.
 func (s *Session) Actions(action auth.Action, uri string) auth.Action {
 	return s.actions(access.Request{Action: action, URI: uri})
 }
 
-// Allowed reports whether Actions includes the action.
+// Allowed reports whether the session may perform action on uri. Like Decide, it may wait for an authorizer.
 func (s *Session) Allowed(action auth.Action, uri string) bool {
 	return s.Actions(action, uri)&action != 0
 }
 
-// AllowedPattern is Allowed for every URI that a pattern matches.
+// AllowedPattern reports whether the session may perform action on every URI that a pattern matches.
 func (s *Session) AllowedPattern(action auth.Action, match wamp.Match, uri string) bool {
 	if role := s.Role(); role.Asks(match, uri) == nil {
 		return role.AllowsPattern(action, match, uri)
@@ -254,25 +257,26 @@ func (s *Session) AllowedPattern(action auth.Action, match wamp.Match, uri strin
 }
 
 func (s *Session) actions(r access.Request) auth.Action {
-	if r.Action == auth.Disclose { // part of the answer to the request itself
+	// The authorizer's answer about the current request also covers disclosure, so do not ask again.
+	if r.Action == auth.Disclose {
 		return access.Decide(s.Role(), r, s.lastAnswer).May
 	}
 	d, _ := s.Decide(r, s.in.Dict)
 	return d.May
 }
 
-// Undecided reports whether an authorizer decides on a URI. Only for the goroutine that reads the
-// connection.
+// Undecided reports whether the session's role leaves the decision on uri to an authorizer. Only the goroutine that reads
+// the connection may call it.
 func (s *Session) Undecided(uri string) bool { return s.Role().Asks(wamp.Exact, uri) != nil }
 
-// NotAuthorized answers a request that the last decision did not allow.
+// NotAuthorized sends the ERROR for a request that Decide has just refused.
 func (s *Session) NotAuthorized(of wamp.MessageType, request wamp.ID, action auth.Action, uri string) {
 	errorURI, text := s.Denial(action, uri)
 	s.Refuse(of, request, errorURI, text)
 }
 
-// Denial returns the error for a request that the last decision did not allow. Only for the goroutine
-// that reads the connection.
+// Denial returns the error URI and text for a request that Decide has just refused. Only the goroutine that reads the
+// connection may call it.
 func (s *Session) Denial(action auth.Action, uri string) (errorURI, text string) {
 	text = s.Denied(action, uri)
 	switch a := s.lastAnswer; {
@@ -286,7 +290,7 @@ func (s *Session) Denial(action auth.Action, uri string) (errorURI, text string)
 	return cmp.Or(errorURI, wamp.ErrNotAuthorized), text + ": the authorizer failed"
 }
 
-// Denied returns the text for an action that is not allowed.
+// Denied returns the error text that says that the session's role may not perform action on uri.
 func (s *Session) Denied(action auth.Action, uri string) string {
 	text := fmt.Sprintf("the role %q may not %s %s in the realm %s", s.Identity.Role.Name, action, uri, s.Realm)
 	declared := s.Access.Load().Role(s.Identity.Role.Name)

@@ -11,19 +11,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A message that is too much work for its sender to convert or compress is deferred: the sender leaves a copy in the
-// session's sendQueue. All later messages, and the end of the connection, queue behind it.
+// A message is deferred if converting or compressing it would take too long on the sender's goroutine: the sender leaves a
+// copy in the session's sendQueue, whose goroutine does the work. All later messages, and the closing of the connection,
+// queue behind that copy.
 //
-// Send and its variants defer only compression, which cannot fail, so they still return each refusal. A sender that can
-// handle a later refusal asks MustDefer, and calls Defer.
+// Send and its variants defer only compression, which cannot fail, so they still return an error if the client cannot accept
+// a message. A sender that can handle such an error asynchronously checks MustDefer, and calls Defer.
 
-// DefersConversion reports whether converting a message for the client is too much work for the goroutine of via.
+// DefersConversion reports whether converting details and payload to the client's serialization is too much work for the
+// goroutine that owns via, and should be left to Defer.
 func (s *Session) DefersConversion(via *backlog.Via, details wamp.Dict, payload wamp.Payload) bool {
 	return via.TooMuchWork(s.foreignBytes(&details, &payload)) && s.canDefer()
 }
 
-// MustDefer reports whether a message of a call has to be sent with Defer: it is too much work to convert, or it would
-// follow a message that may yet be refused.
+// MustDefer reports whether m, a message of a call, must be sent with Defer. That is the case if converting m is too much
+// work for the sender, or if earlier messages are still queued and may yet fail.
 func (s *Session) MustDefer(via *backlog.Via, m *wamp.Message) bool {
 	return via.TooMuchWork(s.foreignBytes(&m.Dict, &m.Payload)) && s.canDefer() || s.queue.Load().isRunning()
 }
@@ -33,10 +35,10 @@ func (s *Session) canDefer() bool {
 	return ok
 }
 
-// output returns the state of a connection for which canDefer holds.
+// output returns the state of the connection's send buffer. It panics unless canDefer is true.
 func (s *Session) output() contract.Output { return s.conn.(contract.OutputReporter).Output() }
 
-// foreignBytes returns how many bytes of a message are in another serialization than the client's.
+// bytesToConvert returns how many bytes of details and payload are not in the client's serialization.
 func (s *Session) foreignBytes(details *wamp.Dict, payload *wamp.Payload) (n int) {
 	if details.Format != s.format {
 		n += len(details.Raw)
@@ -47,8 +49,9 @@ func (s *Session) foreignBytes(details *wamp.Dict, payload *wamp.Payload) (n int
 	return n
 }
 
-// Defer queues a copy of a message, after MustDefer or DefersConversion has reported true. It waits while the queue is at
-// its limit. It returns transport.ErrClosed, or else Done is called once.
+// Defer queues a copy of a message, to be converted and sent on another goroutine. Call it only if MustDefer or
+// DefersConversion has returned true. It blocks while the queue is at its limit. Either it returns transport.ErrClosed, or
+// d.Done is called once.
 func (s *Session) Defer(via *backlog.Via, d contract.Deferred) error {
 	e := copyForQueue(d)
 	e.converts = d.Shared != nil || s.foreignBytes(&d.Dict, &d.Payload) > 0
@@ -56,13 +59,14 @@ func (s *Session) Defer(via *backlog.Via, d contract.Deferred) error {
 		e.finish(nil)
 		return nil
 	}
-	defer s.awaitQueueLimit(via, e.size) // outside of the outlet
+	defer s.awaitQueueLimit(via, e.size) // may block, so it must run after gate.leave
 	defer s.outlet.leave()
 	return s.queueMessage(via, e)
 }
 
-// SendRetained is Send for one of many events that are sent under a lock. It defers all compression, and does not count against
-// the limits for deferred events. The sender bounds that work instead, by calling AwaitDeferred after it has released the lock.
+// SendRetained is like Send, for a sender that sends many retained events while it holds a lock. It leaves all compression
+// to the send queue, and ignores the queue's limits for events. The sender must bound that work by calling AwaitDeferred
+// after it has released the lock.
 func (s *Session) SendRetained(m *wamp.Message) error {
 	m, err := s.prepare(m)
 	if err != nil {
@@ -80,24 +84,27 @@ func (s *Session) SendRetained(m *wamp.Message) error {
 	return s.queueMessage(nil, e)
 }
 
-// sendsDirectly reports whether messages go to the connection without any check.
+// sendsDirectly reports whether the fast path for sending applies: the session needs no send queue, no compression and no
+// checks for Autobahn|Python.
 func (s *Session) sendsDirectly() bool {
 	return s.queue.Load() == nil && !s.compressed && !s.plainAutobahn.Load()
 }
 
-// sendChecked is SendVia if sendsDirectly is false.
+// sendChecked is the slow path of Send and SendVia. It may queue m, and then blocks while the send queue is at its limit.
 func (s *Session) sendChecked(via *backlog.Via, m *wamp.Message) error {
 	if !s.beginSend(m.Type) {
 		return nil
 	}
-	if m.Type != wamp.Registered && m.Type != wamp.Subscribed { // one goroutine confirms the requests of all sessions
-		defer s.awaitQueueLimit(via, wamp.SizeHint(m)) // outside of the outlet
+	// REGISTERED and SUBSCRIBED must not block, since one goroutine sends them for all sessions.
+	if m.Type != wamp.Registered && m.Type != wamp.Subscribed {
+		defer s.awaitQueueLimit(via, wamp.SizeHint(m)) // may block, so it must run after gate.leave
 	}
 	defer s.outlet.leave()
 	return s.sendInOrder(via, m)
 }
 
-// sendInOrder sends a message at once, or queues it if it has passed all checks. It ignores the outlet.
+// sendInOrder converts and checks m, and then sends it, or queues it if mustQueue says so. It bypasses the sendGate, so it
+// also works during and after ABORT or GOODBYE.
 func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 	m, err := s.prepare(m)
 	if err != nil {
@@ -118,9 +125,10 @@ func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 	return s.queueMessage(via, copyForQueue(contract.Deferred{Message: *m}))
 }
 
-// sendEncodedChecked is sendChecked for an encoded message. The caller has entered the outlet.
+// sendEncodedChecked is the slow path for sending an encoded message. The caller must have entered the sendGate, which this
+// function leaves.
 func (s *Session) sendEncodedChecked(via *backlog.Via, message []byte) error {
-	defer s.awaitQueueLimit(via, len(message)) // outside of the outlet
+	defer s.awaitQueueLimit(via, len(message)) // may block, so it must run after gate.leave
 	defer s.outlet.leave()
 	if s.plainAutobahn.Load() {
 		if err := checkEncodedForAutobahn(s.format, message); err != nil {
@@ -146,7 +154,8 @@ func (s *Session) writeEncoded(via *backlog.Via, message []byte) error {
 	return s.conn.SendEncoded(message)
 }
 
-// mustQueue reports whether a message in the client's serialization follows deferred ones, or is too much work to compress.
+// mustQueue reports whether an already converted message must go to the send queue, because earlier messages are queued or
+// because compressing it is too much work for the sender.
 func (s *Session) mustQueue(via *backlog.Via, t wamp.MessageType, size int) bool {
 	switch {
 	case s.queue.Load().isRunning():
@@ -182,7 +191,7 @@ func (s *Session) prepare(m *wamp.Message) (*wamp.Message, error) {
 	return m, nil
 }
 
-// afterDeferred calls f when the messages that are deferred now have been sent. f must not block.
+// afterDeferred calls f once the messages that are now in the send queue have been sent. f must not block.
 func (s *Session) afterDeferred(f func()) {
 	if !s.queue.Load().isRunning() {
 		f()
@@ -191,8 +200,8 @@ func (s *Session) afterDeferred(f func()) {
 	s.push(&queuedMessage{action: f})
 }
 
-// AwaitDeferred waits until the messages that are deferred now have been sent or refused. The caller must hold no lock of
-// the dealer.
+// AwaitDeferred waits until the messages that are now in the send queue have been sent or have failed. The caller must hold
+// no lock of the dealer.
 func (s *Session) AwaitDeferred() {
 	if s.queue.Load().isRunning() {
 		sent := make(chan struct{})
@@ -201,8 +210,9 @@ func (s *Session) AwaitDeferred() {
 	}
 }
 
-// ClientIsSlow is Full for a sender that would drop messages, which the router's own work must not cause. If only deferred
-// messages fill the session, it awaits them first.
+// ClientIsSlow reports whether the connection's send buffer is full. It is for senders that drop messages for slow clients,
+// which must not happen because of the router's own backlog. So if only the queue of deferred messages is congested, it
+// first waits for those messages.
 func (s *Session) ClientIsSlow() bool {
 	if s.congestedByDeferred() {
 		s.AwaitDeferred()
@@ -210,11 +220,12 @@ func (s *Session) ClientIsSlow() bool {
 	return s.conn.Full()
 }
 
-// Congested is Full for senders of events, which also wait while many small events are deferred. Calls must not wait for
-// those: later events would overtake them, although the client has little to read.
+// Congested reports whether senders of events should wait: the session is Full, or many events are queued for conversion or
+// compression. Calls use Full instead. If they waited for the queued events, later events would overtake them, although the
+// client has little to read.
 func (s *Session) Congested() bool { return s.queue.Load().congested() || s.conn.Full() }
 
-// congestedByDeferred reports whether the session is congested only because of deferred messages.
+// congestedByDeferred reports whether the send queue is congested although the connection's buffer has room.
 func (s *Session) congestedByDeferred() bool { return s.queue.Load().congested() && !s.conn.Full() }
 
 // awaitQueueRoom waits until lacksRoom is false for the session's queue, or ctx ends.
@@ -226,11 +237,12 @@ func (s *Session) awaitQueueRoom(ctx context.Context, lacksRoom func(*sendQueue)
 	return q.waitWhile(ctx, nil, func() bool { return lacksRoom(q) })
 }
 
-// awaitQueueLimit makes a sender wait while the queue is at its limit. A small message without a Via does not, since
-// its sender may be an event loop that cannot be handed over.
+// awaitQueueLimit blocks while the send queue is at its limit. It does not block for a small message with a nil via: the
+// sender may be the event loop, which needs a Via to move its other connections to another goroutine.
 func (s *Session) awaitQueueLimit(via *backlog.Via, size int) {
 	q := s.queue.Load()
 	if q != nil && (via != nil || size > backlog.LinkWork) {
-		_ = q.waitWhile(context.Background(), via, q.atLimit) // the queue's goroutine never waits for the client
+		// This needs no timeout, since the queue's goroutine never waits for the client.
+		_ = q.waitWhile(context.Background(), via, q.atLimit)
 	}
 }

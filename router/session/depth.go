@@ -2,8 +2,8 @@ package session
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// tooDeep handles a message whose arguments exceed the maximum nesting depth. The request is
-// refused, and the session continues.
+// refuseTooDeep handles a message whose arguments exceed the maximum nesting depth. It refuses the request, or rewrites m to
+// a CANCEL or ERROR that ends the call. The session continues.
 func (s *Session) tooDeep(m *wamp.Message, why string) (Step, *Refusal) {
 	step, err := s.protocol.Receive(m)
 	switch {
@@ -26,11 +26,12 @@ func (s *Session) tooDeep(m *wamp.Message, why string) (Step, *Refusal) {
 		} else if p, ok := s.handler.(PublishObserver); ok {
 			p.PublishRefused(m.URI, why)
 		}
-	default: // YIELD and ERROR: the caller gets an answer in any case
+	// Turn a YIELD or ERROR into a plain ERROR, so that the caller still gets an answer.
+	default:
 		uri := wamp.ErrInvalidArgument
 		if m.Type == wamp.Error {
 			uri = m.URI
-		} else if more, _ := m.Dict.Bool("progress"); more && s.Has(CalleeCanceling) { // the callee would go on streaming
+		} else if more, _ := m.Dict.Bool("progress"); more && s.Has(CalleeCanceling) { // without INTERRUPT, the callee would keep streaming
 			_ = s.Send(&wamp.Message{Type: wamp.Interrupt, Request: m.Request, Dict: killNoWait})
 		}
 		*m = wamp.Message{

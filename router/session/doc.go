@@ -8,7 +8,7 @@
 // goroutine reads the connection and calls the Handler, so that the requests of a session are handled in
 // order.
 //
-// A request that must wait is copied to the session's inbox of 1 MiB, and the connection is read on (inbox.go). A
-// PUBLISH or CALL waits there for an authorizer (decide.go), for call memory, or until the session's earlier
-// registrations and subscriptions are in effect (changes.go).
+// A request that must wait is copied to the session's *inbox*, a queue of 1 MiB, so that the router can keep reading the
+// connection (inbox.go). A PUBLISH or CALL waits there for an authorizer (decide.go), for call memory, or until the
+// session's earlier registrations and subscriptions are in effect (changes.go).
 package session

@@ -7,11 +7,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A call or publication can cross the router's GOODBYE on the connection. It is not executed, but the router cannot
-// refuse it: libraries take any message after GOODBYE for a protocol violation. So GOODBYE itself states which of the
-// requests that the client still has open were not executed. If none was, the statement is its reason, because libraries
-// hide its details. A client has to ask for that, since existing programs expect wamp.close.system_shutdown.
-// Otherwise a detail names the last request that the router has begun. Requests are begun in the order of their arrival.
+// A CALL or PUBLISH can be in transit while the router sends GOODBYE. The router does not execute such a request, but cannot
+// refuse it either: client libraries treat any message after GOODBYE as a protocol violation. So the GOODBYE itself says
+// which of the client's unanswered requests were not executed.
+//
+// If none of them was executed, its reason is wamp.CloseDrained. This uses the reason because libraries hide the details of
+// GOODBYE. A client has to opt in, since existing programs expect wamp.close.system_shutdown. Otherwise the detail
+// lastRequestKey names the last request that the router has started. Requests start in the order of their arrival.
 
 const (
 	// repeatsCallsKey is the entry of HELLO.Details.authextra by which a client states that it reconnects after GOODBYE,
@@ -24,17 +26,19 @@ const (
 	publicationWait = 500 * time.Millisecond
 )
 
-// begun records the calls and publications of a client with repeatsCalls. The reading goroutine writes it before it checks
-// that the session is open, and the sender of GOODBYE reads it after the session has ceased to be. So either GOODBYE
-// accounts for a request, or that request is never begun.
+// startedRequests records which calls and publications the router has started, for a client that repeats the others after
+// GOODBYE. The connection's reader writes it before it checks that the session is open. The sender of GOODBYE reads it after
+// it has marked the session as leaving. So either the GOODBYE accounts for a request, or that request is never started.
 type begun struct {
 	last       atomic.Uint64
 	publishing atomic.Bool
-	// goodbye sends a GOODBYE that waits for a publication, or is nil. Guarded by Session.welcomeMu.
+	// goodbye sends a GOODBYE that was delayed until the current publication is handled. It is nil if none is pending.
+	// Session.welcomeMu guards it.
 	goodbye func()
 }
 
-// handleRecorded is handle for a new request, other than a renewal that passes earlier ones.
+// handleRecorded passes the new request s.in to the handler, after recording a CALL or PUBLISH in s.started. It must not be
+// used for a lease renewal that overtakes earlier requests.
 func (s *Session) handleRecorded() {
 	if s.begun == nil || s.in.Type != wamp.Call && s.in.Type != wamp.Publish {
 		s.handle(false)
@@ -57,8 +61,8 @@ func (s *Session) endPublication() {
 	}
 }
 
-// sendGoodbye sends the router's GOODBYE, at once or after the PUBLISHED that is due. It is called with welcomeMu held,
-// after the session has ceased to be open.
+// sendGoodbye sends the router's GOODBYE. At shutdown it may delay the GOODBYE until the publication that is being handled
+// has got its PUBLISHED. Called with welcomeMu held, when the session is no longer open.
 func (s *Session) sendGoodbye(reason, message string) {
 	if s.begun == nil || reason != wamp.CloseSystemShutdown || !s.begun.publishing.Load() {
 		s.sendClosing(s.routersGoodbye(reason, message))
@@ -92,7 +96,8 @@ func (s *Session) routersGoodbye(reason, message string) *wamp.Message {
 	switch {
 	case s.begun == nil:
 	case s.evicted.Load():
-		if reason == wamp.CloseDrained { // the client would repeat all open calls, even those that have run
+		// With this reason the client would repeat all its open calls, even those that have run.
+		if reason == wamp.CloseDrained {
 			reason = wamp.CloseKilled
 		}
 	case reason != wamp.CloseSystemShutdown:
@@ -108,15 +113,15 @@ func (s *Session) routersGoodbye(reason, message string) *wamp.Message {
 	return farewell
 }
 
-// answeredAll reports whether each call and publication that was begun has its answer. The dealer counts a call as
-// open until its answer is sent.
+// answeredAll reports whether the router has answered every call and publication that it has started. The dealer counts a
+// call as open until its answer is sent.
 func (s *Session) answeredAll() bool {
 	h, ok := s.handler.(OpenCalls)
 	return ok && !s.callsEnded && !s.begun.publishing.Load() && h.OpenCalls() == 0
 }
 
-// beforeEndOfCalls must be called before open calls are ended without an answer, or answeredAll would take them
-// for answered.
+// beforeEndOfCalls must be called before open calls are ended without an answer. Otherwise answeredAll would count them as
+// answered.
 func (s *Session) beforeEndOfCalls() {
 	s.welcomeMu.Lock()
 	defer s.welcomeMu.Unlock()

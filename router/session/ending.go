@@ -2,7 +2,7 @@ package session
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// ending is who has ended a session, and how. It is set before Handler.Leave is called.
+// ending says which side ended a session, and whether it sent GOODBYE. It is set before Handler.Leave is called.
 type ending uint8
 
 const (
@@ -11,7 +11,8 @@ const (
 	endedAbruptly
 )
 
-// endingOf returns the ending of a session that was in a phase, and whose last message is farewell or nil.
+// endingOf classifies the end of a session. from is the session's phase before it closed, and farewell is the router's last
+// message, or nil.
 func endingOf(from phase, farewell *wamp.Message) ending {
 	switch {
 	case from == leaving:

@@ -7,10 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Features are what a client announced in HELLO.Details.roles.<role>.features, one bit each,
-// under the role that announced it (WAMP advanced profile, "Feature Announcement"). Those that
-// change nothing for a router, such as an announcement that a client publishes with exclusions,
-// are not kept.
+// Features is a bit set of the features that a client announced in HELLO.Details.roles.<role>.features (WAMP advanced
+// profile, "Feature Announcement"). Each bit is one feature of one role. Features without a constant are ignored.
 type Features uint32
 
 const (
@@ -44,19 +42,21 @@ const (
 	SubscriberRevocation
 	SubscriberPPT
 
-	// CalleeOverlappingMoves states that the client still answers the invocations of a session that has moved.
+	// CalleeOverlappingMoves means that a client that has moved to another router still answers the invocations of its old
+	// session.
 	CalleeOverlappingMoves
-	// CallerOrderedRepeats states that the client repeats the calls that a move hands back, in order and before new ones.
+	// CallerOrderedRepeats means that a client that moves to another router repeats the calls that the old router did not
+	// execute, in order and before any new call.
 	CallerOrderedRepeats
 
-	// cryptobox is cryptoboxFeature, in any role.
+	// cryptobox is set if any role announces cryptoboxFeature, which identifies Autobahn|Python.
 	cryptobox
 )
 
 // Has reports whether the set contains all of f.
 func (s Features) Has(f Features) bool { return s&f == f }
 
-// clientFeatures are the names of features in HELLO, by role. The specification spells canceling in
+// clientFeatures maps a role and a feature name in HELLO to the feature's bit. The WAMP specification spells "canceling" in
 // two ways.
 var clientFeatures = map[string]map[string]Features{
 	"caller": {
@@ -99,8 +99,7 @@ var clientFeatures = map[string]map[string]Features{
 	},
 }
 
-// routerFeatures are the features that WELCOME announces. All of them are available on every
-// replica.
+// routerFeatures are the features that WELCOME announces. Every router of a cluster supports all of them.
 var routerFeatures = map[string]any{
 	"dealer": map[string]any{"features": announced(
 		"call_canceling",
@@ -134,7 +133,7 @@ var routerFeatures = map[string]any{
 	)},
 }
 
-// encodedFeatures are routerFeatures in each format. They are most of a WELCOME.
+// encodedFeatures caches routerFeatures in each serialization, since they make up most of a WELCOME.
 var encodedFeatures = func() map[wamp.Format]wamp.Value {
 	encoded := map[wamp.Format]wamp.Value{}
 	for _, format := range []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR} {
@@ -143,7 +142,7 @@ var encodedFeatures = func() map[wamp.Format]wamp.Value {
 	return encoded
 }()
 
-// specifiedFeatures are routerFeatures without those that only this router has.
+// specifiedFeatures is routerFeatures without this router's extensions to the WAMP specification.
 var specifiedFeatures = func() map[string]any {
 	dealer := maps.Clone(routerFeatures["dealer"].(map[string]any)["features"].(map[string]any))
 	delete(dealer, "service_leave")

@@ -18,26 +18,28 @@ const (
 	finishCheck  = 5 * time.Millisecond
 )
 
-// Finishes reports whether each call that the router has begun is answered after its own GOODBYE, and a
-// second GOODBYE follows the last answer. The project's Go client then knows that calls without an answer
-// were never begun, and makes them again elsewhere. A client of another library expects nothing
-// after GOODBYE. It is false after Evict.
+// Finishes reports whether the router has sent GOODBYE, and still answers each call that it has started. A second GOODBYE
+// follows the last answer. This applies only to this project's Go client, which then knows that its unanswered calls never
+// started, and repeats them at another router. Other libraries expect no message after GOODBYE. Finishes is false after
+// Evict.
 func (s *Session) Finishes() bool {
 	return s.finishes && s.protocol.phase.Load() == leaving && !s.evicted.Load()
 }
 
-// RepeatsCalls reports whether the client is known to repeat the calls that are open at GOODBYE.
+// RepeatsCalls reports whether the client is known to reconnect after GOODBYE and to repeat the calls that were not
+// executed.
 func (s *Session) RepeatsCalls() bool { return s.finishes || s.repeatsCalls }
 
-// MarksTimeouts reports whether the client learns from a timeout that no callee got its call. Other clients may map the
-// error to an exception that takes no keyword arguments, and in the dialect of Crossbar.io it has another URI.
+// MarksTimeouts reports whether timeout errors for this client carry a keyword argument if the call reached no callee. Only
+// clients that repeat calls get it, since others may map the error to an exception without keyword arguments. Realms that
+// imitate Crossbar.io omit it, since their timeouts have another error URI.
 func (s *Session) MarksTimeouts() bool { return s.RepeatsCalls() && !s.Crossbar() }
 
-// withdrawCalls refuses the waiting calls of a client that repeats calls, since GOODBYE would leave open whether they were
-// executed. The session has ceased to be open, so no repeated call can begin in it.
+// withdrawCalls refuses the queued calls of a client that repeats calls, since GOODBYE alone would not say that they were
+// not executed. The session is no longer open, so the client's repeats cannot start in it.
 //
-// The Go client awaits answers after wamp.close.system_shutdown. Its calls keep their chance for finishWithin, and the
-// dealer withdraws them when the session leaves.
+// The exception is the Go client at shutdown, which waits for answers after GOODBYE. Its calls stay queued for up to
+// finishWithin, and the dealer refuses the remaining calls when the session ends.
 func (s *Session) withdrawCalls(reason string) {
 	awaitsAnswers := s.finishes && reason == wamp.CloseSystemShutdown
 	handler, ok := s.handler.(contract.CallWithdrawer)
@@ -46,14 +48,15 @@ func (s *Session) withdrawCalls(reason string) {
 	}
 }
 
-// OpenCalls is an optional interface of a Handler.
+// OpenCalls is an optional interface of a Handler. The session uses it at GOODBYE to find out whether all calls have been
+// answered.
 type OpenCalls interface {
 	// OpenCalls returns how many calls of the client have no answer.
 	OpenCalls() int
 }
 
-// awaitCalls reports whether the session has to stay because calls are about to be answered. It is
-// called again soon.
+// awaitCalls reports whether the session must stay in the dealer after GOODBYE, because its open calls may still be answered
+// within finishWithin. If so, it schedules a Wake for the next check.
 func (s *Session) awaitCalls() bool {
 	h, ok := s.handler.(OpenCalls)
 	if !s.Finishes() || !ok || s.ctx.Err() != nil || h.OpenCalls() == 0 {

@@ -23,8 +23,8 @@ func Stopping() *Refusal {
 // and may be called at any time from any goroutine.
 func (s *Session) GoAway() { s.sendAway(stopping, "") }
 
-// Expire ends the session because the client's credentials have expired. As after GoAway, the client
-// is to connect again. The message is the reason.
+// Expire ends the session because the client's credentials have expired. As after GoAway, the client is expected to
+// reconnect. message explains the cause to the client.
 func (s *Session) Expire(message string) { s.sendAway(message, message) }
 
 func (s *Session) sendAway(closing, goodbye string) {
@@ -43,13 +43,15 @@ func (s *Session) sendAway(closing, goodbye string) {
 	}
 }
 
-// stopsAtGoodbye reports whether the client's library is known to reconnect when its connection
-// ends, and not after GOODBYE or ABORT. These are the JavaScript libraries Autobahn|JS (Connection
-// sets its _retry to false) and Wampy.js (isSayingGoodbye), and Loowy, its port to Lua. Wampy.js and Loowy
-// send their names. Autobahn|JS is recognized by its WebSocket request: browsers send Origin, and
-// Node's ws sends no User-Agent, which the clients of Go and Python do. Dart's connectanum behaves like them, and has
-// Dart's User-Agent. For a client that is recognized by mistake the connection ends as in any fault. Any other client can
-// ask for this in its URL.
+// stopsAtGoodbye reports whether the client's library is known to reconnect after a lost connection, but not after GOODBYE
+// or ABORT. These libraries are:
+//
+//   - Wampy.js (see its isSayingGoodbye) and Loowy, its port to Lua. Both send their names as the agent.
+//   - Autobahn|JS, whose Connection sets _retry to false. It is recognized by its WebSocket request: browsers send Origin,
+//     and Node's ws sends no User-Agent, unlike the Go and Python clients.
+//   - Dart's connectanum, which sends Dart's User-Agent.
+//
+// A client that is matched by mistake merely sees a lost connection. Any other client can ask for this treatment in its URL.
 func stopsAtGoodbye(info *transport.Info, agent string) bool {
 	if info.Request.Get(transport.GoodbyeHeader) == "false" {
 		return true

@@ -20,11 +20,11 @@ type Hello struct {
 	// AuthExtra is the input of the authentication methods; it may be empty.
 	AuthExtra wamp.Dict
 	Agent     string
-	// Attributes are all other strings in HELLO.Details, within the limits below.
+	// Attributes are the other string values in HELLO.Details, limited by maxAttributes and maxAttributeLength.
 	Attributes []Attribute
 }
 
-// Attribute is a string that the client sent about itself.
+// Attribute is a string entry of HELLO.Details, with which a client describes itself.
 type Attribute struct{ Name, Value string }
 
 // Limits of the attributes that are kept for the lifetime of a session.
@@ -41,7 +41,7 @@ type Refusal struct {
 	// Args and Kwargs are added to ABORT.Details when they are set.
 	Args   []any
 	Kwargs map[string]any
-	// Logged is set when the refusal has been logged.
+	// Logged is true if the refusal is already logged, so that it is not passed to Config.Ended.
 	Logged bool
 	// Temporary is set when the client may be admitted at its next attempt. For clients that never
 	// reconnect after an ABORT the connection ends instead, see [Session.GoAway].
@@ -50,7 +50,7 @@ type Refusal struct {
 
 func (r *Refusal) Error() string { return r.Message + " (" + r.URI + ")" }
 
-// parseHello reads HELLO. It copies what it keeps, since that outlives the frame.
+// parseHello parses a HELLO. The result shares no memory with m, which points into the read buffer.
 func parseHello(m *wamp.Message) (Hello, *Refusal) {
 	hello := Hello{Realm: strings.Clone(m.URI)}
 	for key, value := range m.Dict.All() {
@@ -90,7 +90,7 @@ func parseHello(m *wamp.Message) (Hello, *Refusal) {
 		case "authrole":
 			role, _ := value.Str()
 			hello.AuthRole = strings.Clone(role)
-		case "authmethod", "authprovider", "realm", "session": // set by the router
+		case "authmethod", "authprovider", "realm", "session": // only the router sets these, so ignore the client's values
 		default:
 			text, _ := value.Str()
 			if text != "" && len(text) <= attributeLength && len(key) <= attributeLength && len(hello.Attributes) < mostAttributes {

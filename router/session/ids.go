@@ -2,7 +2,7 @@ package session
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// GivenID returns the id that the session gets for a registration or subscription with a public id.
+// GivenID returns the id to send in REGISTERED or SUBSCRIBED. That is the cluster-wide id public, unless OwnIDs is set.
 func (s *Session) GivenID(public wamp.ID) wamp.ID {
 	if s.OwnIDs {
 		return ExchangeID(public, s.ID)
@@ -10,8 +10,9 @@ func (s *Session) GivenID(public wamp.ID) wamp.ID {
 	return public
 }
 
-// ExchangeID turns a public id into the id of a session with OwnIDs, and that id back into the public one. Session
-// ids are random, so no two sessions get the same id, and any replica finds the public id without a table.
+// ExchangeID converts the cluster-wide id of a registration or subscription to the id that a session with OwnIDs sees. It is
+// its own inverse. Session ids are random, so no two sessions get the same id, and any router can recover the cluster-wide
+// id without a table.
 func ExchangeID(id, session wamp.ID) wamp.ID {
 	const bits = wamp.MaxID - 1
 	return ((id-1)^(session-1))&bits + 1

@@ -7,19 +7,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// skippedIDs are the ids of deferred INVOCATIONs that were refused. The dealer may have used later ids by then, and strict
-// clients abort at a gap (WAMP basic profile, "IDs"). So the client knows an invocation by the dealer's id minus the number
-// of skipped ids below it.
+// skippedIDs holds the ids of queued INVOCATIONs that could not be sent. The dealer may have assigned later ids by then, and
+// strict clients abort at a gap in the ids (WAMP basic profile, "IDs"). So the id that the client sees is the dealer's id
+// minus the number of skipped ids below it.
 type skippedIDs struct {
 	// old counts the skipped ids below all ids that are still in use.
 	old wamp.ID
-	// recent has the others, in ascending order.
+	// recent lists the skipped ids that old does not count, in ascending order.
 	recent []wamp.ID
 }
 
 func (s *skippedIDs) empty() bool { return s.old == 0 && len(s.recent) == 0 }
 
-// add records an id above all earlier skipped ones. No id below oldest is in use any more.
+// add records a skipped id, which must be above all earlier skipped ids. The caller guarantees that no id below oldest is
+// still in use.
 func (s *skippedIDs) add(id, oldest wamp.ID) {
 	s.recent = append(s.recent, id)
 	below, _ := slices.BinarySearch(s.recent, oldest)
@@ -27,20 +28,21 @@ func (s *skippedIDs) add(id, oldest wamp.ID) {
 	s.recent = slices.Delete(s.recent, 0, below)
 }
 
-// toClient returns the client's id for an id of the dealer that is in use.
+// toClient translates the dealer's id of an open invocation to the id that the client sees.
 func (s *skippedIDs) toClient(id wamp.ID) wamp.ID {
 	below, _ := slices.BinarySearch(s.recent, id)
 	return id - s.old - wamp.ID(below)
 }
 
-// toDealer is the inverse of toClient. For any other id it returns one that is not in use.
+// toDealer is the inverse of toClient. If id belongs to no open invocation, neither does the result.
 func (s *skippedIDs) toDealer(id wamp.ID) wamp.ID {
 	id += s.old
 	below := sort.Search(len(s.recent), func(i int) bool { return s.recent[i] > id+wamp.ID(i) })
 	return id + wamp.ID(below)
 }
 
-// InvocationID returns the dealer's id for the invocation that a YIELD or ERROR of the client names.
+// InvocationID translates the request id in a client's YIELD or ERROR to the dealer's id of the invocation. The two differ
+// once a queued INVOCATION could not be sent.
 func (s *Session) InvocationID(request wamp.ID) wamp.ID {
 	q := s.queue.Load()
 	if q == nil {
@@ -55,7 +57,8 @@ func namesInvocation(m *wamp.Message) bool {
 	return m.Type == wamp.Invocation || m.Type == wamp.Interrupt
 }
 
-// withClientID returns the message with the id by which the client knows its invocation. q may be nil.
+// withClientID returns a copy of an INVOCATION or INTERRUPT with the dealer's id translated to the client's. It returns
+// other messages unchanged. q may be nil.
 func (q *sendQueue) withClientID(m *wamp.Message) *wamp.Message {
 	if q == nil || !namesInvocation(m) {
 		return m
@@ -67,7 +70,8 @@ func (q *sendQueue) withClientID(m *wamp.Message) *wamp.Message {
 	return &own
 }
 
-// skipInvocation records that the client never gets an invocation. The dealer has no open one below oldest.
+// skipInvocation records that the INVOCATION with this id is never sent. The dealer has no open invocation with an id below
+// oldest.
 func (q *sendQueue) skipInvocation(id, oldest wamp.ID) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -5,6 +5,6 @@ import "github.com/wamp-operator/wamp-operator/router/internal/base/liveness"
 // Liveness returns the connection for checks of liveness, or nil if it supports none.
 func (s *Session) Liveness() liveness.Conn { return liveness.Of(s.conn) }
 
-// AnswersRawSocketPings reports whether the client's library is known to answer pings on RawSocket.
-// Autobahn|Python closes the connection at one, and does not name itself in HELLO.
+// AnswersRawSocketPings reports whether the client's library is known to answer pings on RawSocket. Only this project's Go
+// client qualifies: Autobahn|Python closes the connection when it is pinged, and sends no agent in HELLO.
 func (s *Session) AnswersRawSocketPings() bool { return s.finishes }

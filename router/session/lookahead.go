@@ -9,18 +9,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxInquiries is how many questions of a session an authorizer gets at a time.
+// maxInquiries is the maximum number of concurrent authorizer calls for one session.
 const maxInquiries = 64
 
-// answerGrace is how long after its arrival an answer decides its request even if it has been cleared. Without it, an
-// authorizer that clears more often than it answers would let no request pass. The reviews of a realm last longer.
+// answerGrace is how long a new answer of an authorizer stays valid for its request, even if the authorizer has invalidated
+// its answers meanwhile. Without it, an authorizer that invalidates faster than it answers would block all requests. The
+// realm's recheck of permissions after an invalidation lasts longer than this.
 const answerGrace = time.Second
 
-// lookahead asks authorizers about several waiting requests at once.
+// lookahead is the state for asking authorizers about several waiting requests concurrently, before they reach the front of
+// the inbox.
 type lookahead struct {
-	unasked *list.Element // the oldest request that was not examined
-	// first has the first inquiry about each subject. Further requests wait for its answer, which may
-	// be cached.
+	unasked *list.Element // the oldest request that inquire has yet to process
+	// first maps a message type and URI to the first authorizer call about them. Later requests with the same key wait for
+	// its answer, since that may be cacheable.
 	first map[subject]*inquiry
 }
 
@@ -29,15 +31,15 @@ type subject struct {
 	uri     string
 }
 
-// inquiry asks an authorizer the questions of one request, one after the other.
+// inquiry is the background authorization of one waiting request. reply is nil until the authorizer has answered.
 type inquiry struct {
 	reply   atomic.Pointer[reply]
-	arrived time.Time // is written before reply
+	arrived time.Time // when the answer arrived; written before reply is stored
 }
 
 func (i *inquiry) answered() bool { return i.reply.Load() != nil }
 
-// stale reports whether the authorizer has cleared its answer about a request that has gone on waiting.
+// hasStaleAnswer reports whether the authorizer's answer about r has been invalidated, and is older than answerGrace.
 func (s *Session) stale(r *request) bool {
 	if r.inquiry == nil {
 		return false
@@ -46,13 +48,15 @@ func (s *Session) stale(r *request) bool {
 	return got != nil && !s.cfg.Authorizers.Current(got.answer) && time.Since(r.inquiry.arrived) > answerGrace
 }
 
-// decidable reports whether the oldest request can be decided without waiting.
+// decidable reports whether the oldest request can be authorized without waiting. It also starts the authorizer calls for
+// the later requests.
 func (s *Session) decidable(oldest *request) bool {
 	in := s.inbox
 	if s.stale(oldest) {
 		in.unasked = oldest.place // the answers about later requests are likely to be stale too
 	}
-	if !s.inquire(oldest) { // again, since a cached answer may have expired
+	// Check the oldest request each time, since its cached answer may have expired.
+	if !s.inquire(oldest) {
 		return false
 	}
 	for in.unasked != nil && s.inquire(in.unasked.Value.(*request)) {
@@ -61,8 +65,8 @@ func (s *Session) decidable(oldest *request) bool {
 	return oldest.inquiry == nil || oldest.inquiry.answered()
 }
 
-// inquire asks the authorizer about a request if that is needed. It reports false if another answer
-// has to arrive first.
+// inquire starts an authorizer call about r, if r needs one. It returns false if the answer to another authorizer call has
+// to arrive first.
 func (s *Session) inquire(r *request) bool {
 	if s.stale(r) {
 		r.inquiry = nil

@@ -5,15 +5,15 @@ import (
 	"sync/atomic"
 )
 
-// outletClosed is set in outlet.state once the outlet is closed.
+// gateClosed is the bit of sendGate.state that is set once no more messages may be sent.
 const outletClosed = 1 << 30
 
-// outlet makes ABORT or GOODBYE the last message of a session. Libraries take a later one for a protocol violation, and
-// answers and events are sent from many goroutines until the reading one has removed the session.
+// sendGate ensures that ABORT or GOODBYE is the last message of a session. Client libraries treat a later message as a
+// protocol violation, but many goroutines send answers and events until the connection's reader has removed the session.
 //
-// A sender enters the outlet, sends, and leaves. The sender of the last message first closes the outlet.
+// A sender calls enter, sends its message, and calls leave. The sender of the last message calls close first.
 type outlet struct {
-	// state counts the senders that have entered, below outletClosed.
+	// state holds the flag gateClosed and, in its lower bits, the number of senders between enter and leave.
 	state atomic.Int32
 }
 
@@ -32,7 +32,7 @@ func (o *outlet) enter() bool {
 
 func (o *outlet) leave() { o.state.Add(-1) }
 
-// close returns when all senders have left. No further one can enter.
+// close rejects new senders, and waits until all current senders have called leave.
 func (o *outlet) close() {
 	o.state.Or(outletClosed)
 	for o.state.Load() != outletClosed {

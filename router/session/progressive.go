@@ -12,18 +12,17 @@ import (
 // all of that is accepted: an id only identifies the answer. The dealer refuses a CALL with the id
 // of an open call.
 
-// maxProgressiveCalls is how many calls of a session may be open for further pieces. Beyond it the
-// oldest is forgotten: a client that got its answer early may never send the last piece.
+// maxProgressiveCalls is the maximum number of unfinished progressive calls that are tracked for a session. Beyond it the
+// oldest is dropped, since a client that got its answer early may never send the final CALL.
 const maxProgressiveCalls = 1024
 
-// progressiveCalls are the calls of which further pieces may arrive under the same id (WAMP
-// advanced profile, "Progressive Call Invocations"), the oldest first. They are kept until the last
-// piece has arrived, even when the call has been answered: pieces that were in transit are not new
-// calls.
+// progressiveCalls lists the request ids under which more CALL messages may arrive (WAMP advanced profile, "Progressive Call
+// Invocations"), the oldest first. An id stays until its final CALL has arrived, even if the call has been answered.
+// Otherwise messages in transit would be mistaken for new calls.
 type progressiveCalls []wamp.ID
 
-// call records a CALL and reports whether it is a further piece of an earlier one. More is set when
-// another piece follows.
+// call records a CALL, and reports whether it continues an earlier progressive call. more is true if another CALL with this
+// id follows.
 func (u *progressiveCalls) call(id wamp.ID, more bool) (continues bool) {
 	if len(*u) == 0 && !more {
 		return false

@@ -7,25 +7,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Step is what to do with a received message.
+// Step is the action that a session takes for a received message.
 type Step uint8
 
 const (
-	// Ignore the message: it arrived too late to have an effect.
+	// Ignore means that the message is dropped, because it arrived too late to have an effect.
 	Ignore Step = iota
-	// Admit, challenge or refuse the client: the message is its HELLO.
+	// Admit means that the message is HELLO. The router admits, challenges or refuses the client.
 	Admit
-	// Verify the client's answer to the challenge: the message is AUTHENTICATE.
+	// Verify means that the message is AUTHENTICATE. The router checks this answer to its challenge.
 	Verify
-	// Handle it: a request or an answer for dealer or broker.
+	// Handle means that the message is a request or an answer for the dealer or the broker.
 	Handle
-	// Continue is Handle for a CALL that brings a further piece of an earlier one.
+	// Continue is like Handle, for a CALL that continues an earlier progressive call.
 	Continue
-	// Farewell: the client sent GOODBYE; end the session, answer with GOODBYE and close.
+	// Farewell means that the client sent GOODBYE. The router ends the session and answers with GOODBYE.
 	Farewell
-	// Close the connection: the client answered the router's GOODBYE or aborted the session.
+	// Close means that the client answered the router's GOODBYE or aborted the session. The router closes the connection.
 	Close
-	// Suspend: there is no message, and the event loop resumes the session later.
+	// Suspend means that no message is available. The event loop resumes the session later.
 	Suspend
 )
 
@@ -41,16 +41,16 @@ const (
 	closed
 )
 
-// Protocol is the router's side of the session state machine. Receive belongs to one
-// goroutine; the phase may be changed and read from any.
+// Protocol is the router's side of the session state machine. Only one goroutine may call Receive. Any goroutine may read
+// and change the phase.
 type Protocol struct {
-	// Features of the client, set before Joined.
+	// Features holds the features that the client announced. It is set before Joined is called.
 	Features    Features
 	phase       atomic.Uint32
 	progressive progressiveCalls
 }
 
-// Violation is how a client violated the protocol. The answer is ABORT with
+// Violation is the error for a client that has violated the protocol. The router answers with ABORT and
 // wamp.error.protocol_violation.
 type Violation struct{ Message string }
 
@@ -60,7 +60,8 @@ func violation(format string, args ...any) error {
 	return &Violation{Message: fmt.Sprintf(format, args...)}
 }
 
-// Receive returns what to do with a message from the client, or how it violates the protocol.
+// Receive returns the action for a message from the client, or a *Violation if the message is not allowed in the current
+// phase.
 func (p *Protocol) Receive(m *wamp.Message) (Step, error) {
 	switch p.phase.Load() {
 	case joined:
@@ -79,14 +80,15 @@ func (p *Protocol) Receive(m *wamp.Message) (Step, error) {
 	return Ignore, nil
 }
 
-// before handles a message before the session is open. Only one type is valid then.
+// inHandshake handles a message before the session is open. It returns step if m has the type want. Any other type except
+// ABORT and GOODBYE is a violation.
 func (p *Protocol) before(m *wamp.Message, want wamp.MessageType, step Step, from phase, why string) (Step, error) {
 	switch m.Type {
 	case want:
 		if p.phase.CompareAndSwap(from, deciding) {
 			return step, nil
 		}
-		return Ignore, nil // closed in the meantime
+		return Ignore, nil // another goroutine has closed the session
 	case wamp.Abort, wamp.Goodbye:
 		return Close, nil
 	}
@@ -114,11 +116,12 @@ func (p *Protocol) inSession(m *wamp.Message) (Step, error) {
 	return Ignore, violation("%s is not a message that a client sends in an open session", m.Type)
 }
 
-// call handles a CALL, which may be one of several with the same id. Progressive calls are accepted
-// from clients that did not announce progressive call invocations, since some clients do not.
+// call returns Continue if m continues a progressive call, and Handle otherwise. It does not require the feature
+// progressive_call_invocations, since some clients use that without announcing it.
 func (p *Protocol) call(m *wamp.Message) Step {
 	more := false
-	if len(m.Dict.Raw) > len("progress") { // cheap, and false for nearly every call
+	// Skip the lookup if the options are too short to contain the key, as in nearly every call.
+	if len(m.Dict.Raw) > len("progress") {
 		more, _ = m.Dict.Bool("progress")
 	}
 	if p.progressive.call(m.Request, more) {
@@ -127,16 +130,17 @@ func (p *Protocol) call(m *wamp.Message) Step {
 	return Handle
 }
 
-// Challenged waits for AUTHENTICATE. It returns false when the session was closed in the meantime.
+// Challenged records that the router sends CHALLENGE and expects AUTHENTICATE. It returns false if the session was closed in
+// the meantime.
 func (p *Protocol) Challenged() bool { return p.phase.CompareAndSwap(deciding, challenged) }
 
 // Joined opens the session. It returns false when the router closed it in the meantime.
 func (p *Protocol) Joined() bool { return p.phase.CompareAndSwap(deciding, joined) }
 
-// Leaving begins the router's GOODBYE. It returns false when no session is open.
+// Leaving records that the router is sending GOODBYE. It returns false if no session is open.
 func (p *Protocol) Leaving() bool { return p.phase.CompareAndSwap(joined, leaving) }
 
-// Violated closes an open session. It returns false when none is open.
+// Violated closes an open session after a protocol violation. It returns false if no session is open.
 func (p *Protocol) Violated() bool { return p.phase.CompareAndSwap(joined, closed) }
 
 // GiveUp closes a session that is not open yet. It returns false when the session is open or has
@@ -156,5 +160,5 @@ func (p *Protocol) GiveUp() bool {
 // Closed ends the session and returns its previous phase.
 func (p *Protocol) Closed() (from phase) { return p.phase.Swap(closed) }
 
-// Open reports whether requests may be sent to the client.
+// Open reports whether the client has joined and the session has not begun to close.
 func (p *Protocol) Open() bool { return p.phase.Load() == joined }

@@ -21,8 +21,8 @@ type Ending struct {
 	Reason, Message string
 }
 
-// report passes the refusal or the end of a session to Config.Ended. Joined is set when the session
-// has a realm and an identity.
+// report passes the refusal or the end of a session to Config.Ended. joined is true if the session has a realm and an
+// identity.
 func (s *Session) report(r *Refusal, joined bool) {
 	if s.cfg.Ended == nil || r.Logged || r.URI == wamp.CloseSystemShutdown {
 		return
@@ -34,7 +34,7 @@ func (s *Session) report(r *Refusal, joined bool) {
 	s.cfg.Ended(e)
 }
 
-// dropped reports whether this side dropped the connection because of a limit.
+// dropped reports whether err means that the router dropped the connection because of a size, time or memory limit.
 func dropped(err error) bool {
 	for _, why := range []error{transport.ErrOverflow, transport.ErrStalled, transport.ErrSilent, transport.ErrNoMemory} {
 		if errors.Is(err, why) {

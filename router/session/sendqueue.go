@@ -17,31 +17,31 @@ import (
 )
 
 const (
-	// queuedOverhead is about what a queued message takes beside its content, in bytes.
+	// queuedOverhead is the approximate memory, in bytes, that a queued message uses in addition to its content.
 	queuedOverhead = 256
-	// A session is congested when more than softEvents wait for conversion or compression, and above maxEvents its senders wait.
-	// With limits in bytes alone, small events for many sessions could pile up minutes of work.
+	// A session is congested when more than softEvents events wait for conversion or compression. Above maxEvents, its
+	// senders block. With limits in bytes alone, small events for many sessions could pile up minutes of work.
 	softEvents = 64
 	maxEvents  = 256
 )
 
-// beforeEncoding is nil except in tests, which hold back deferred work with it.
+// beforeEncoding is a test hook that runs before a queued message is converted or compressed. It is nil in production.
 var beforeEncoding atomic.Pointer[func()]
 
-// sendQueue has the deferred messages of a session, and a goroutine that sends them in order. A session has one only while
-// messages wait, or if it has skipped an invocation id.
+// sendQueue holds the messages of a session that wait for conversion or compression, and the messages behind them. Its
+// goroutine sends them in order. A session has a sendQueue only while messages wait, or if it has skipped an invocation id.
 //
-// At the queue's limit a sender waits for that goroutine, possibly with locks held. This cannot deadlock: the goroutine takes
-// a sender's lock only while refusing is set, and no sender waits then.
+// At the queue's limit a sender waits for the queue's goroutine, possibly with locks held. This cannot deadlock: the
+// goroutine acquires a sender's lock only while refusing is true, and no sender waits then.
 type sendQueue struct {
 	session *Session
 	// running is true from the first push until the last message has been sent. It changes with mu held.
 	running atomic.Bool
 
 	mu       sync.Mutex
-	messages []*queuedMessage // the first one is being sent
-	bytes    int              // the sum of their costs, which is also taken from Config.Memory
-	events   int              // how many of them are costly events
+	messages []*queuedMessage // messages[0] is being sent
+	bytes    int              // memory of the messages, also charged to Config.Memory
+	events   int              // number of messages for which countsAsEvent is true
 	refusing bool             // the first message has failed, and its sender is being notified
 	detached bool             // the session no longer points to this queue, and nothing is added
 	advanced chan struct{}    // closed when a message leaves or refusing is set; nil while nothing waits
@@ -58,10 +58,10 @@ type queuedMessage struct {
 	converts   bool
 	compresses bool
 	fromLink   bool
-	retained   bool // see SendRetained
+	retained   bool // exempt from the limits for events; see SendRetained
 }
 
-// copyForQueue returns an entry that shares no memory with the sender's frame.
+// copyForQueue returns a queue entry with a deep copy of the message, which may point into the sender's read buffer.
 func copyForQueue(d contract.Deferred) *queuedMessage {
 	e := &queuedMessage{Deferred: d, size: wamp.SizeHint(&d.Message)}
 	e.URI = strings.Clone(d.URI)
@@ -89,7 +89,7 @@ func (e *queuedMessage) finish(err error) (replacement *wamp.Message) {
 	return e.Done(err)
 }
 
-// continues reports whether the message belongs to the call of a refused one, and so must not be sent.
+// continues reports whether e belongs to the same call as the failed message refused, and so must not be sent.
 func (e *queuedMessage) continues(refused *queuedMessage) bool {
 	if e.Request != refused.Request {
 		return false
@@ -97,7 +97,8 @@ func (e *queuedMessage) continues(refused *queuedMessage) bool {
 	switch refused.Type {
 	case wamp.Result:
 		return e.Type == wamp.Result || e.Type == wamp.Error && e.Of == wamp.Call
-	case wamp.Invocation: // a callee that has the first piece needs its INTERRUPT
+	// Keep the INTERRUPT if the callee has received the call's first INVOCATION.
+	case wamp.Invocation:
 		return e.Type == wamp.Invocation || e.Type == wamp.Interrupt && refused.OldestInvocation != nil
 	}
 	return false
@@ -126,7 +127,7 @@ func (s *Session) push(e *queuedMessage) {
 	}
 }
 
-// add appends an entry. It reports false if the queue is detached.
+// add appends e, and starts the queue's goroutine if necessary. It returns false if the session no longer uses this queue.
 func (q *sendQueue) add(e *queuedMessage) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -145,7 +146,7 @@ func (q *sendQueue) add(e *queuedMessage) bool {
 	return true
 }
 
-// release reverts the counts of add. Called with mu held.
+// release subtracts e from the queue's totals, and returns its memory to the budget. Called with mu held.
 func (q *sendQueue) release(e *queuedMessage) {
 	q.bytes -= e.cost()
 	q.session.cfg.Memory.Give(e.cost())
@@ -220,7 +221,8 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 	return s.conn.SendVia(via, q.withClientID(m))
 }
 
-// refuse handles the failure of the first message; see contract.Deferred.Done.
+// refuse handles a failure to send e, the first message of the queue. It notifies the sender, drops the later messages of
+// the same call, and sends the sender's replacement, if any; see contract.Deferred.Done.
 func (q *sendQueue) refuse(e *queuedMessage, err error) {
 	q.mu.Lock()
 	q.refusing = true
@@ -239,7 +241,7 @@ func (q *sendQueue) refuse(e *queuedMessage, err error) {
 		q.skipInvocation(e.Request, e.OldestInvocation())
 	}
 	if replacement != nil && errors.Is(conn.Send(replacement), transport.ErrTooLarge) {
-		replacement.Payload = wamp.Payload{} // as in Session.Refuse
+		replacement.Payload = wamp.Payload{} // retry without the error text
 		_ = conn.Send(replacement)
 	}
 }
@@ -262,36 +264,39 @@ func (q *sendQueue) dropContinuations(refused *queuedMessage) (dropped []*queued
 // isRunning reports whether a new message has to queue behind others. q may be nil.
 func (q *sendQueue) isRunning() bool { return q != nil && q.running.Load() }
 
-// full reports whether the queued messages, with the connection's unread ones, fill the session. q may be nil.
+// full reports whether messages are queued and, together with the connection's buffer, exceed the connection's soft limit. q
+// may be nil.
 func (q *sendQueue) full() bool { return q != nil && q.holds((*sendQueue).fullLocked) }
 
-// farBehind reports whether the queued messages alone fill the session. They may grow severalfold, so streams are slowed
-// down earlier for them than for unread ones. q may be nil.
+// farBehind reports whether the queued messages alone exceed the connection's soft limit. Conversion may multiply their
+// size, so they slow streams down sooner than messages in the connection's buffer do. q may be nil.
 func (q *sendQueue) farBehind() bool {
 	return q != nil && q.holds(func(q *sendQueue) bool { return q.bytes > q.session.output().SoftLimit })
 }
 
-// holds evaluates a condition with mu held.
+// check evaluates condition with mu held.
 func (q *sendQueue) holds(condition func(*sendQueue) bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return condition(q)
 }
 
-// fullLocked is full with mu held.
+// fullLocked is like full, for callers that hold mu.
 func (q *sendQueue) fullLocked() bool {
 	out := q.session.output()
 	return q.bytes > 0 && q.bytes+out.Unread > out.SoftLimit
 }
 
-// congested reports whether the queue is full, or has so many costly events that publishers should wait. q may be nil.
+// congested reports whether publishers should wait: the queue is full, or more than softEvents events wait for conversion or
+// compression. q may be nil.
 func (q *sendQueue) congested() bool { return q != nil && q.holds((*sendQueue).congestedLocked) }
 
-// congestedLocked is congested with mu held.
+// congestedLocked is like congested, for callers that hold mu.
 func (q *sendQueue) congestedLocked() bool { return q.events > softEvents || q.fullLocked() }
 
-// atLimit reports whether senders have to wait. The messages behind a slow one reach the connection together, and copies
-// compete with the buffers of all clients. So the limits are well below those at which clients are dropped. Called with mu held.
+// atLimit reports whether the queue is so large that senders must block. Its thresholds are well below those at which
+// clients are disconnected, for two reasons. The messages behind a slow conversion reach the connection in one burst, and
+// queued copies use the same memory as the buffers of all clients. Called with mu held.
 func (q *sendQueue) atLimit() bool {
 	if q.refusing || q.bytes <= budget.Small {
 		return false

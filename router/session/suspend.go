@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// SuspendHandshake stops the clock of the handshake while the client waits for the router, which is not the client's
-// fault. resume starts the clock again, and returns the new JoinContext. Only for Router.Join.
+// SuspendHandshake pauses the handshake timeout, so that time spent waiting for the router does not count against the
+// client. resume continues the timeout, and returns the new JoinContext. Only Router.Join may call it.
 func (s *Session) SuspendHandshake() (resume func() context.Context) {
 	left := time.Duration(s.deadline - backlog.Now())
 	if !s.handshake.Stop() {

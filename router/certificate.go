@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// certificateCheck is the shortest time between two checks of the certificate's files, which are
-// part of a TLS handshake.
+// certificateCheck is the shortest time between two checks for changed certificate files. The checks run during TLS
+// handshakes.
 const certificateCheck = 5 * time.Second
 
 // certificate is a certificate that is read again when its files change. When the new files are
@@ -53,14 +53,14 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return c.current, nil
 }
 
-// refresh reads the files again when they have changed. Called with mu held.
+// refresh reloads the certificate and key files if they have changed. Called with mu held.
 func (c *certificate) refresh() {
 	if time.Since(c.checked) < certificateCheck {
 		return
 	}
 	c.checked = time.Now()
 	if slices.EqualFunc(c.files(), c.read, sameVersion) {
-		c.failed = false // the files in use may have been moved back
+		c.failed = false // the loaded files may have been restored after a failed reload
 		return
 	}
 	err := c.load()
@@ -88,5 +88,6 @@ func (c *certificate) files() (found []os.FileInfo) {
 	return found
 }
 
-// sameVersion reports whether a file was neither written nor replaced. A replacement can have the same time.
+// sameVersion reports whether a and b describe the same, unmodified file. Comparing modification times is not enough,
+// because a replacement can have the same time.
 func sameVersion(a, b os.FileInfo) bool { return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) }

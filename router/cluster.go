@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
 )
 
-// join starts the replica's part of the cluster.
+// join starts this router's cluster node.
 func (r *Router) join() error {
 	c := cluster.Config{Cluster: "alone", Replica: "wamp-router", Logger: r.log, Host: r.realms.Host(), Memory: r.memory, CallHeld: r.admin.CallHeld, Fabric: r.cfg.Fabric}
 	c.AwaitDeclarations = true
@@ -31,7 +31,7 @@ func (r *Router) join() error {
 			c.Network.LinkTimeout = spec.LinkTimeout.Duration
 		}
 		if r.cfg.PeersFile != "" {
-			peers, err := config.LoadPeers(r.cfg.PeersFile, func(string) {}) // WatchPeers logs them
+			peers, err := config.LoadPeers(r.cfg.PeersFile, func(string) {}) // WatchPeers logs the unknown fields
 			if err != nil {
 				return err
 			}
@@ -58,7 +58,7 @@ func clusterPeers(p *v1alpha1.RouterPeers) cluster.Peers {
 	}
 }
 
-// applyPeers uses a changed peers file. When it is invalid, the previous one stays in use.
+// applyPeers passes a changed peers file to the cluster node. If the file is invalid, the previous peers stay in use.
 func (r *Router) applyPeers(p *v1alpha1.RouterPeers, err error) {
 	if err != nil {
 		r.log.Error("cannot use the new peers file, the previous one stays in use", "error", err)
@@ -68,7 +68,7 @@ func (r *Router) applyPeers(p *v1alpha1.RouterPeers, err error) {
 	r.node.SetPeers(clusterPeers(p))
 }
 
-// keyReport holds the error of the key file for the state.
+// keyReport holds the latest error from reloading the cluster's key file. Router.State reports it as KeysError.
 type keyReport struct {
 	problem atomic.Pointer[string]
 }
@@ -82,8 +82,7 @@ func (k *keyReport) text() string {
 	return ""
 }
 
-// applyKeys uses the keys of the changed file. When they are invalid, the previous ones stay in
-// use.
+// applyKeys passes the keys of a changed key file to the cluster node. If they are invalid, the previous keys stay in use.
 func (r *Router) applyKeys(keys [][]byte, err error) {
 	before := r.node.Keys()
 	if err == nil {
@@ -103,8 +102,8 @@ func (r *Router) applyKeys(keys [][]byte, err error) {
 	}
 }
 
-// decoyKey returns the secret for decoys. It is the same on every replica, except while they change
-// to another key. It is nil when no key is configured.
+// decoyKey returns the secret from which decoys, the fake log-in challenges for unknown authids, are derived. It is the same
+// on every router, except during a key rotation. It is nil if no cluster key is configured.
 func (r *Router) decoyKey() []byte {
 	if keys := r.node.Keys(); len(keys) > 0 {
 		return keys[0]
@@ -112,13 +111,13 @@ func (r *Router) decoyKey() []byte {
 	return nil
 }
 
-// renewDecoys derives the challenges for unknown names from the current key, as replicas do that
-// start with it: otherwise the difference would reveal which names are unknown.
+// renewDecoys recompiles the realms, so that the fake challenges for unknown authids derive from the current cluster key.
+// Otherwise they would differ from those of a newly started router, and so reveal which authids are unknown.
 func (r *Router) renewDecoys() {
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	if r.applied != nil {
-		declared, _ := realms.DeclarationsOf(r.applied) // apply has checked them
+		declared, _ := realms.DeclarationsOf(r.applied) // apply has validated these documents
 		r.use(r.applied, declared)
 	}
 }

@@ -11,28 +11,29 @@ import (
 )
 
 const (
-	// manyProcedures is the number of procedures from which on the garbage collector runs more
-	// often. Their data is large, and as much garbage would double the memory of a replica.
+	// manyProcedures is the number of procedures at which the GC begins to run more often. So many procedures make the live
+	// heap large, and the default GC setting would let the router's memory grow to twice that size.
 	manyProcedures = 20000
 	manyPercent    = 30
-	// paceEvery is how often the pace of the collector is chosen. A burst takes only seconds.
+	// gcSampleInterval is how often the GC frequency is chosen. It is short, because a burst of registrations takes only
+	// seconds.
 	paceEvery = 200 * time.Millisecond
-	// burstShare is the reciprocal of the share of procedures that a burst adds or removes between two looks.
+	// burstDivisor defines a burst: the number of procedures changes by more than 1/burstDivisor between two samples.
 	burstShare = 100
-	// calmLooks is the number of looks without such a change that end a burst.
+	// calmSamples is the number of consecutive samples without a large change in the number of procedures that end a burst.
 	calmLooks = 10
 )
 
-// collectorPace decides whether the garbage collector runs more often than usual. It does while there are many
-// procedures, except during a burst: the heap then grows with live data, and frequent collections free little.
+// gcPacer decides whether the GC runs more often than usual. It should while there are many procedures, except during a
+// burst of registrations: the heap then grows with live data, and frequent collections free little.
 type collectorPace struct {
-	procedures int64 // at the last look
+	procedures int64 // at the last sample
 	many       bool
-	burstLeft  int // looks until the burst is over
+	burstLeft  int // samples until the burst is over
 }
 
-// frequent takes a look, and reports whether the collector should run more often. If memory is short, a burst is no
-// reason to collect less.
+// frequent records a sample of the number of procedures, and reports whether the GC should run more often. If memoryShort is
+// true, frequent collections continue during a burst of registrations.
 func (p *collectorPace) frequent(procedures int64, memoryShort bool) bool {
 	change := max(procedures-p.procedures, p.procedures-procedures)
 	p.procedures = procedures
@@ -44,8 +45,8 @@ func (p *collectorPace) frequent(procedures int64, memoryShort bool) bool {
 	return p.many && (p.burstLeft == 0 || memoryShort)
 }
 
-// memoryShort reports whether the process uses more than half of its memory limit, or else of the machine's memory.
-// At the usual pace of the collector, the heap can double.
+// memoryShort reports whether the process uses more than half of its memory limit or, without a limit, of the machine's
+// memory. Half is the threshold because the default GC setting lets the heap double.
 func memoryShort() bool {
 	limit := debug.SetMemoryLimit(-1)
 	if limit == math.MaxInt64 {
@@ -57,14 +58,15 @@ func memoryShort() bool {
 	return limit > 0 && used > uint64(limit)/2
 }
 
-// collector is the garbage collector, which the routers of a process share. It runs more often while any of them wants that.
+// gcSetting tracks the GC percentage, which all routers of a process share. The percentage is lowered while at least one
+// router requests frequent collections.
 var collector struct {
 	mu     sync.Mutex
 	wishes int
-	usual  int // the percentage before the first wish
+	usual  int // the GC percentage before the first request
 }
 
-// wishFrequentCollections adds the wish of a router, or withdraws it.
+// requestFrequentGC adds one router's request for frequent garbage collections, or withdraws it if frequent is false.
 func wishFrequentCollections(wish bool) {
 	collector.mu.Lock()
 	defer collector.mu.Unlock()
@@ -81,7 +83,7 @@ func wishFrequentCollections(wish bool) {
 	}
 }
 
-// paceCollector sets the pace of the garbage collector until ctx ends, unless the environment has GOGC.
+// paceGC adapts the GC frequency to the number of procedures until ctx ends. It does nothing if the environment sets GOGC.
 func paceCollector(ctx context.Context, procedures func() int64) {
 	if _, chosen := os.LookupEnv("GOGC"); chosen {
 		return
@@ -96,7 +98,7 @@ func paceCollector(ctx context.Context, procedures func() int64) {
 		case <-look.C:
 		}
 		n := procedures()
-		short := n >= manyProcedures/2 && memoryShort() // a small router saves the reading
+		short := n >= manyProcedures/2 && memoryShort() // with few procedures, skip reading the memory metrics
 		wish := pace.frequent(n, short) && ctx.Err() == nil
 		if wish != wished {
 			wishFrequentCollections(wish)

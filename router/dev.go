@@ -21,17 +21,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
-// openRealm is the realm of a development cluster without documents.
+// openRealm is the WampRealm, open to everyone, that a development cluster serves if it is given no documents.
 //
 //go:embed dev.yaml
 var openRealm []byte
 
-// DevConfig configures a development cluster: several replicas in one process, which find each
+// DevConfig configures a development cluster: several routers in one process, which find each
 // other over the loopback interface as they would over a network.
 type DevConfig struct {
 	Replicas int
-	// Listen is the address of the first replica, host:port. The others listen 10 ports apart, and
-	// the administration port of each is one above. Port 0 selects free ports.
+	// Listen is the client address of the first router, as host:port. Each further router listens 10 ports higher. A
+	// router's administration port is its client port plus 1. Port 0 selects free ports.
 	Listen string
 	// Documents are files and folders to serve and watch. Without any, the realm "realm1" is open
 	// to everyone.
@@ -42,12 +42,12 @@ type DevConfig struct {
 	Limits     transport.Config
 	// HandshakeTimeout is how long a client may take to send HELLO. Default 10 s.
 	HandshakeTimeout time.Duration
-	// Configure may change the configuration of replica i before it starts.
+	// Configure may change the configuration of router i before it starts.
 	Configure func(i int, c *v1alpha1.RouterConfiguration)
 	Pprof     bool
-	// PromptRefusals is that of Config.
+	// PromptRefusals sets [Config.PromptRefusals] for each router.
 	PromptRefusals bool
-	// AuthenticatorWait is that of Config.
+	// AuthenticatorWait sets [Config.AuthenticatorWait] for each router.
 	AuthenticatorWait time.Duration
 	// Logger defaults to slog.Default().
 	Logger *slog.Logger
@@ -58,13 +58,15 @@ type Dev struct {
 	Routers []*Router
 	page    *ui.Server
 	source  *devSource
-	// restarts has a channel for each router, which Run reads. It does not change after StartDev.
+	// restarts maps each router's name to its channel of restart requests, which Run reads. The map does not change after
+	// StartDev.
 	restarts map[string]chan restart
 	// started is closed when StartDev has filled restarts.
 	started chan struct{}
 }
 
-// StartDev starts a development cluster. Each administration port serves a page that shows it. Ready waits until the replicas have joined each other.
+// StartDev starts a development cluster. Each administration port serves a web page with the cluster's status. Call
+// [Dev.Ready] to wait until the routers have joined each other.
 func StartDev(cfg DevConfig) (*Dev, error) {
 	host, port, err := splitListen(cfg.Listen, cfg.Replicas)
 	if err != nil {
@@ -79,7 +81,7 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 			return nil, err
 		}
 	} else if _, err := config.LoadProject(cfg.Documents); err != nil {
-		return nil, err // reported to the user, who can correct them
+		return nil, err // fail now, so that the user can correct the documents
 	}
 	loopback := loopbackLike(host)
 	source := &devSource{replicas: cfg.Replicas, client: http.Client{Transport: &http.Transport{}}}
@@ -92,7 +94,7 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 			Listen:    listenAddress(host, port, 10*i),
 			Admin:     v1alpha1.RouterAdmin{Listen: listenAddress(host, port, 10*i+1)},
 			Documents: cfg.Documents,
-			// Short, since all replicas stop together.
+			// The drain is short, since all routers stop together.
 			DrainTimeout: &metav1.Duration{Duration: 2 * time.Second},
 			Cluster: &v1alpha1.RouterClusterConfiguration{
 				Name: "dev", Replica: name, Gossip: net.JoinHostPort(loopback, "0"), Links: net.JoinHostPort(loopback, "0"),
@@ -152,7 +154,7 @@ func listenAddress(host string, port, above int) string {
 	return net.JoinHostPort(host, strconv.Itoa(port))
 }
 
-// Ready waits until all replicas have joined each other and serve clients.
+// Ready waits until all routers have joined each other and serve clients.
 func (d *Dev) Ready(ctx context.Context) error {
 	look := time.NewTicker(5 * time.Millisecond)
 	defer look.Stop()
@@ -172,8 +174,8 @@ func (d *Dev) Ready(ctx context.Context) error {
 	return nil
 }
 
-// Run serves until ctx ends, and then drains all replicas at the same time; or until one fails.
-// Meanwhile POST /restart/NAME on any administration port restarts one router, and replaces it in Routers.
+// Run serves until ctx ends or a router fails, and then drains all routers at the same time. While it runs, POST
+// /restart/NAME on any administration port restarts one router, and replaces it in Routers.
 func (d *Dev) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -192,7 +194,7 @@ func (d *Dev) Run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Close stops every replica at once.
+// Close stops every router at once.
 func (d *Dev) Close() {
 	d.page.Close()
 	d.source.client.CloseIdleConnections()
@@ -201,8 +203,8 @@ func (d *Dev) Close() {
 	}
 }
 
-// AddOpenRealms adds, to documents without any WampRealm, a realm that is open to everyone for each realm that
-// their procedures and services name.
+// AddOpenRealms adds a WampRealm that is open to everyone for each realm named by the procedures and services of docs. It
+// does nothing if docs already contains a WampRealm.
 func AddOpenRealms(docs *config.Documents) error {
 	if len(docs.Realms) > 0 {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
-// devSource is the development cluster as its page reads it. It implements ui.Source.
+// devSource supplies the data for the web page of a development cluster. It implements ui.Source.
 type devSource struct {
 	replicas int
 	client   http.Client
@@ -34,7 +34,7 @@ func (s *devSource) replace(i int, r *Router) {
 	s.routers[i] = r
 }
 
-// gossipAddresses returns those of all routers but one.
+// gossipAddresses returns the gossip addresses of all routers other than except.
 func (s *devSource) gossipAddresses(except *Router) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,7 +65,8 @@ func (s *devSource) Look(context.Context) (*ui.Cluster, error) {
 	return out, nil
 }
 
-// CommandLine returns the beginning of a command of wamp for this cluster, which the page shows for copying.
+// CommandLine returns the command "wamp VERB" with the address flags for this cluster, which the web page shows for copying.
+// It returns nil for an unsupported verb.
 func (s *devSource) CommandLine(verb string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,12 +85,12 @@ func (s *devSource) CommandLine(verb string) []string {
 		return nil
 	}
 	if slices.Equal(clients, []string{"127.0.0.1:8080", "127.0.0.1:8090", "127.0.0.1:8100"}) {
-		flags = nil // the defaults of wamp
+		flags = nil // the command wamp uses these addresses by default
 	}
 	return append([]string{"wamp", verb}, flags...)
 }
 
-// declarations returns the procedures of the documents that the replica serves.
+// declarations returns the WampProcedures that the router serves, in the form that the web page needs.
 func (r *Router) declarations() []ui.Declaration {
 	r.applying.Lock()
 	defer r.applying.Unlock()

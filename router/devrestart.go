@@ -14,11 +14,12 @@ import (
 type restart struct {
 	// down is how long the router stays stopped.
 	down time.Duration
-	// drain stops the router as a rolling update does. Otherwise it stops at once.
+	// drain is true if the router stops gracefully, as in a rolling update. Otherwise it stops at once.
 	drain bool
 }
 
-// handler returns what the administration ports serve beside their own paths.
+// handler returns the handler for the web page and for POST /restart/NAME, which each administration port serves in addition
+// to its own paths.
 func (d *Dev) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", d.page)
@@ -69,7 +70,7 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 			r.Close()
 		}
 		stop()
-		if err := <-ended; err != nil { // expected for a port that was closed
+		if err := <-ended; err != nil { // expected after Close has closed the listeners
 			r.log.Debug("router ended with an error", "error", err)
 		}
 		r.log.Warn("router stopped on request", "down", request.down)
@@ -88,7 +89,7 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 	}
 }
 
-// configAfter returns the configuration of a router that takes the name and the ports of a stopped one.
+// restartConfig returns the configuration for a new router with the name and the ports of stopped.
 func (d *Dev) configAfter(stopped *Router) Config {
 	cfg := stopped.cfg
 	cfg.Configuration = stopped.cfg.Configuration.DeepCopy()

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
-// apply serves new documents. When they are invalid, the previous ones stay in use, and the state
-// has the error.
+// apply begins to serve docs. If err is set or docs is invalid, the previous documents stay in use, and Router.State reports
+// the error.
 func (r *Router) apply(docs *config.Documents, err error) {
 	if err == nil && r.cfg.openRealms {
 		err = AddOpenRealms(docs)
@@ -57,10 +57,11 @@ func (r *Router) hasReadDocuments() bool {
 	}
 }
 
-// maxWarnings bounds the warnings about served documents in the state.
+// maxWarnings is the most warnings about the served documents that Router.State reports.
 const maxWarnings = 20
 
-// use serves documents, and returns warnings about them, one per line.
+// serveDocuments puts the realms, procedures and webhooks of docs into effect, and returns warnings about them, one per
+// line.
 func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]cluster.Declaration) string {
 	var warnings []string
 	access := make(map[string]*auth.Realm, len(docs.Realms))
@@ -117,7 +118,8 @@ func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]c
 	return strings.Join(warnings, "\n")
 }
 
-// exclusiveWarnings returns a line for each exclusive procedure of a cluster that serves on both sides of a split.
+// exclusiveWarnings logs and returns a warning for each procedure with failover.exclusive, if the cluster's partition policy
+// lets both sides of a split serve.
 func (r *Router) exclusiveWarnings(procedures []*v1alpha1.WampProcedure) (lines []string) {
 	if r.cfg.Configuration.Cluster == nil || r.quorum.Load() != 0 {
 		return nil

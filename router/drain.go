@@ -8,20 +8,19 @@ import (
 )
 
 const (
-	// goodbyeWait is the part of the drain's time for the clients' answers to GOODBYE.
+	// goodbyeWait is the time at the end of a drain that is reserved for clients to answer GOODBYE.
 	goodbyeWait = time.Second
-	// lastRequestWait is the time for clients that have just connected to send an HTTP request.
+	// lastRequestWait is how long a drain waits for newly connected clients to send their HTTP request.
 	lastRequestWait = 500 * time.Millisecond
-	// settleWait is the time for the other replicas to confirm that they route elsewhere.
+	// settleWait is how long a drain waits for the other routers to confirm that they no longer send calls to this router.
 	settleWait = 500 * time.Millisecond
-	// admitWhileDraining is how long clients are still admitted, at most a tenth of the drain's
-	// time: load balancers (in Kubernetes the Service) learn of the drain slightly later.
+	// admitWhileDraining is how long a draining router still admits clients, capped at a tenth of the drain timeout. Load
+	// balancers (in Kubernetes, the Service) learn of the drain slightly late.
 	admitWhileDraining = time.Second
 )
 
-// waitDrainDelay continues to serve clients for a while, but reports that the replica is stopping.
-// Load balancers outside of Kubernetes send clients here for many seconds after Kubernetes has
-// removed the pod. It returns early when a port fails.
+// waitDrainDelay reports the router as stopping, but keeps serving clients for d. Load balancers outside of Kubernetes send
+// clients here for many seconds after Kubernetes has removed the pod. It returns early if a listener fails.
 func (r *Router) waitDrainDelay(d time.Duration) error {
 	r.draining.Store(true)
 	r.admin.Changed(admin.ProcedureKey{})
@@ -36,10 +35,9 @@ func (r *Router) waitDrainDelay(d time.Duration) error {
 	}
 }
 
-// Drain stops the replica gracefully, until ctx ends. The replica is unready at once, and refuses
-// new sessions shortly after. The cluster routes around it. Sessions keep serving until
-// they can end without an open call: see session.Session.GoAway. When ctx ends, the remaining sessions
-// end as they are.
+// Drain stops the router gracefully. The router becomes unready at once, and refuses new sessions shortly after. The cluster
+// routes around it. Each session keeps working until it can end without an open call: see session.Session.GoAway. When ctx
+// ends, the remaining sessions are closed even if they have open calls.
 func (r *Router) Drain(ctx context.Context) {
 	if r.stopped.Swap(true) {
 		return
@@ -59,7 +57,7 @@ func (r *Router) Drain(ctx context.Context) {
 	r.realms.Refusing.Store(true)
 	r.http.RefuseStreamedCalls()
 	if deadline, ok := ctx.Deadline(); ok {
-		reserved := min(goodbyeWait, deadline.Sub(began)/2) // open calls keep half of a short drain
+		reserved := min(goodbyeWait, deadline.Sub(began)/2) // leave at least half of a short drain to open calls
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-reserved))
 		defer cancel()
@@ -82,8 +80,8 @@ func (r *Router) drainHTTP(ctx context.Context) {
 	r.http.Drain(ctx)
 }
 
-// settle keeps the links until no call is in transit to this replica. The replica of a caller
-// cannot know whether a call that is lost with its link was delivered.
+// settle waits, for at most settleWait, until no call from another router is in transit to this router. If a link closed
+// earlier, the caller's router could not know whether its calls on that link were delivered.
 func (r *Router) settle() {
 	ctx, cancel := context.WithTimeout(context.Background(), settleWait)
 	defer cancel()
@@ -99,7 +97,8 @@ func admitTime(ctx context.Context) time.Duration {
 	return admitWhileDraining
 }
 
-// handOver transfers what this replica owns to the others, in at most a third of the time.
+// handOver transfers this router's slots to the other routers. It uses at most a third of the time until the deadline of
+// ctx.
 func (r *Router) handOver(ctx context.Context) {
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc

@@ -6,7 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
-// forgetNames drops what is kept for names that are gone, such as those of deleted realms, until the router closes.
+// forgetNames periodically drops the counters and other state of names that no longer exist, such as deleted realms. It runs
+// until the router closes.
 func (r *Router) forgetNames() {
 	ticker := time.NewTicker(realms.ForgetEvery)
 	defer ticker.Stop()

@@ -9,20 +9,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// Readiness keeps most clients away from a router that starts, but one that knows the address can connect at once.
-// Without the lists of the other routers, its events would miss their subscribers. So log-ins wait until the router has
-// joined. A router that cannot join admits clients after joinWait, and serves them alone.
+// The readiness probe keeps most clients away from a starting router, but a client that knows the address can connect at
+// once. Until the router has the other routers' subscriptions, that client's events would miss their subscribers. So log-ins
+// wait until the router has joined the cluster. A router that cannot join admits clients after joinWait, and serves them
+// alone.
 //
-// Log-ins also wait until the documents are read. They would get no_such_realm, after which Autobahn|JS never reconnects.
+// Log-ins also wait until the documents are read. Otherwise they would get no_such_realm, after which Autobahn|JS never
+// reconnects.
 
 const (
-	// joinWait is for how long after the start log-ins wait at most.
+	// joinWait is the time after the router's start at which log-ins stop waiting for it to join the cluster.
 	joinWait = 2 * time.Second
-	// joinPoll is how often the router checks whether they may go on.
+	// joinPoll is how often a starting router checks whether it has joined the cluster.
 	joinPoll = 5 * time.Millisecond
 )
 
-// endJoinWait closes joinWaitOver when log-ins need not wait any more.
+// endJoinWait closes joinWaitOver as soon as the router has joined the cluster, or after joinWait.
 func (r *Router) endJoinWait() {
 	defer close(r.joinWaitOver)
 	ctx, cancel := context.WithTimeout(r.ctx, joinWait)
@@ -32,7 +34,8 @@ func (r *Router) endJoinWait() {
 	}
 }
 
-// awaitJoined implements login.Config.AwaitJoined. It leaves half of the time until the deadline for the log-in itself.
+// awaitJoined implements login.Config.AwaitJoined. It waits for at most half of the time until the deadline of ctx, which
+// leaves the rest for the log-in itself.
 func (r *Router) awaitJoined(ctx context.Context) {
 	if r.joined.Load() && r.hasReadDocuments() {
 		return

@@ -12,21 +12,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
-// memoryLimit returns how many bytes the router may use for all its clients together: the
-// configured limit, or half of the available memory. The other half is for the state of
-// connections, for the shares of realms beyond that limit, and for garbage.
+// memoryLimit returns how many bytes the router may use for all its clients together: the configured limit, or half of the
+// available memory. The other half is for the state of connections, for realms that use their guaranteed share after the
+// limit is reached, and for garbage.
 func memoryLimit(c *v1alpha1.RouterConfiguration) int64 {
 	if c.Limits.Memory != nil {
 		return c.Limits.Memory.Value()
 	}
-	if limit := debug.SetMemoryLimit(-1); limit < math.MaxInt64 { // that of the container, see wamp-router serve
+	if limit := debug.SetMemoryLimit(-1); limit < math.MaxInt64 { // wamp-router serve derives it from the container's limit
 		return limit / 2
 	}
 	return machineMemory() / 2
 }
 
-// machineMemory returns the memory of the machine in bytes, or 0 when it is unknown, which is no
-// limit.
+// machineMemory returns the memory of the machine in bytes. If that is unknown it returns 0, which callers treat as
+// unlimited.
 var machineMemory = sync.OnceValue(func() int64 {
 	total, err := memlimit.FromSystem()
 	if err != nil {
@@ -36,10 +36,10 @@ var machineMemory = sync.OnceValue(func() int64 {
 })
 
 const (
-	// releaseEvery is how often the end of a burst is checked.
+	// releaseEvery is how often releaseMemory checks whether a burst of clients or registrations has ended.
 	releaseEvery = 2 * time.Second
-	// clientBurst is the increase in clients that counts as a burst, and changeBurst the increase
-	// in changes of callee lists.
+	// clientBurst is the number of additional clients, and changeBurst the number of changes to callee lists, after which
+	// releaseMemory returns memory to the system.
 	clientBurst = 1000
 	changeBurst = 5000
 )
@@ -57,7 +57,7 @@ func (r *Router) releaseMemory() {
 			return
 		case <-look.C:
 		}
-		r.memory.SetLimit(memoryLimit(r.cfg.Configuration)) // that of a pod may change while it runs
+		r.memory.SetLimit(memoryLimit(r.cfg.Configuration)) // a pod's memory limit may change while it runs
 		r.realms.Limits.Dealer.Calls.SetLimit(realms.CallsLimit(r.memory))
 		r.realms.Limits.Realms.Resize()
 		joined, changed := clients.over(r.clients.Stats.Open.Load()), changes.over(r.node.ListChanges())
@@ -67,11 +67,11 @@ func (r *Router) releaseMemory() {
 	}
 }
 
-// burst tracks the changes of a number.
+// burst detects when a counter has stopped growing after a large increase.
 type burst struct{ least, last, released int64 }
 
-// over reports whether a burst has ended: the number has grown by least since the last burst, and
-// hardly since the last check.
+// over records the counter's current value, and reports whether a burst has ended: the counter has grown by at least b.least
+// since the last burst, but by at most a tenth of that since the last call.
 func (b *burst) over(now int64) bool {
 	came := now - b.last
 	b.last = now

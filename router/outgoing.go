@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/tracing"
 )
 
-// startOutgoing prepares the HTTP requests of webhooks and procedures. It comes before the node starts,
-// which asks for the callees of services.
+// startOutgoing sets up the outgoing HTTP requests of webhooks and of procedures that HTTP services implement. Call it
+// before the cluster node starts, because the node looks up the callees of those services.
 func (r *Router) startOutgoing(limits *dealer.Limits) {
 	api, _ := netip.ParseAddr(os.Getenv("KUBERNETES_SERVICE_HOST")) // not set outside Kubernetes
 	r.egress = outgoing.NewClient(r.sessions.Agent, api)
@@ -29,8 +29,8 @@ func (r *Router) startOutgoing(limits *dealer.Limits) {
 	})
 }
 
-// planOutgoing applies the allowed hosts and the webhooks of new documents. It comes before their realms
-// are served, so that no first event is missed.
+// planOutgoing applies the allowed hosts and the webhooks of docs, and returns the compiled plan. Call it before the realms
+// of docs are served, so that webhooks do not miss the first events.
 func (r *Router) planOutgoing(docs *config.Documents) *outgoing.Plan {
 	plan := outgoing.Compile(docs)
 	r.egress.SetEgress(docs.Egress())
@@ -47,7 +47,7 @@ func (r *Router) drainOutgoing(ctx context.Context) {
 	r.webhooks.Drain(ctx)
 }
 
-// closeOutgoing aborts all requests.
+// closeOutgoing aborts all outgoing HTTP requests.
 func (r *Router) closeOutgoing() {
 	if r.egress == nil { // Start failed
 		return
@@ -57,7 +57,7 @@ func (r *Router) closeOutgoing() {
 	r.egress.Close()
 }
 
-// startTracing starts sending spans if the configuration names a collector.
+// startTracing starts sending spans if the configuration names a tracing endpoint.
 func (r *Router) startTracing() error {
 	t := r.cfg.Configuration.Tracing
 	if t == nil {

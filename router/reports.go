@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/server/report"
 )
 
-// reports returns the paths of the administration port that admin.Source has no methods for.
+// reports maps paths of the administration port to their handlers. It covers the paths for which admin.Source has no method.
 func (r *Router) reports() map[string]admin.Report {
 	return map[string]admin.Report{
 		"/v1/problems":     func(url.Values) (any, error) { return r.problems.Problems(), nil },
@@ -40,8 +40,8 @@ func (r *Router) documents() *config.Documents {
 	return r.applied
 }
 
-// judgedDocuments returns the documents whose problems the router reports. Before it has joined, and in a
-// minority, its callee lists are incomplete, and it reports none.
+// documentsToEvaluate returns the documents that the router checks for problems, such as procedures without a callee. It
+// returns nil while the router does not serve: before it has joined, and in a minority, its callee lists are incomplete.
 func (r *Router) judgedDocuments() *config.Documents {
 	if len(r.NotServing()) > 0 {
 		return nil
@@ -67,7 +67,7 @@ func (r *Router) declared() *view.Declarations {
 	return out
 }
 
-// record keeps the history of changes and the series of calls until the router closes.
+// record runs the recorder, which keeps the history of changes and the time series of calls, until the router closes.
 func (r *Router) record() {
 	r.recorder.Run(r.ctx, r.problems, func() bool { return len(r.NotServing()) == 0 })
 }

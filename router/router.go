@@ -36,37 +36,34 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Config configures a replica.
+// Config configures a router.
 type Config struct {
-	// Configuration is the configuration file of the replica, with its defaults
-	// (config.LoadRouter). Port 0 selects a free port.
+	// Configuration is the content of the router's configuration file, with defaults applied (config.LoadRouter). Port 0 in
+	// an address selects a free port.
 	Configuration *v1alpha1.RouterConfiguration
-	// PeersFile is a file with RouterPeers, which may not exist ([config.PeersFile]). Empty is
-	// none.
+	// PeersFile is the path of a file with RouterPeers ([config.PeersFile]), or "" for none. The file need not exist.
 	PeersFile string
-	// Documents are served as they are. Nil serves those that Configuration names, and reloads them
-	// when they change.
+	// Documents is a fixed set of realms, services and procedures to serve. If it is nil, the router serves the files that
+	// Configuration names, and reloads them when they change.
 	Documents *config.Documents
 	// Version of the binary, for WELCOME and the state stream.
 	Version string
-	// Limits are the limits of client connections. The zero value uses those of Configuration.
+	// Limits are the limits of client connections. If it is the zero value, the limits come from Configuration.
 	Limits transport.Config
-	// HandshakeTimeout is how long a client may take until it has joined. Default: that of
-	// Configuration.
+	// HandshakeTimeout is how long a client may take to join a realm. Default: Configuration.Limits.HandshakeTimeout.
 	HandshakeTimeout time.Duration
 	// Pprof serves profiles on the administration port.
 	Pprof bool
 	// PromptRefusals answers all failed authentications without a delay. It is for development and
 	// tests.
 	PromptRefusals bool
-	// Development allows pages of this machine and from files to connect, and logs events that
-	// concern clients at the level WARN.
-	// It also skips the files of other tools in folders of documents.
+	// Development allows connections from web pages that were loaded from localhost or from a file, and raises log lines
+	// about clients to the level WARN. It also makes the router skip other tools' files in the folders of documents.
 	Development bool
 	// AuthenticatorWait is how long a client waits for an authenticator that is not registered.
 	// Default 5 s, and at most half of HandshakeTimeout.
 	AuthenticatorWait time.Duration
-	// Page is served on the administration port, beside its own paths. Nil serves none.
+	// Page handles the requests to the administration port that match none of the port's own paths. It may be nil.
 	Page http.Handler
 	// Fabric replaces the sockets of the operating system in the tests of this module.
 	Fabric fabric.Network
@@ -80,19 +77,19 @@ type Config struct {
 // authenticatorWait is how long a client waits for an authenticator that is not registered.
 const authenticatorWait = 5 * time.Second
 
-// reporter gives a Router the methods of admin.Source that describe realms and procedures.
+// reporter is embedded in Router, to provide the methods of admin.Source that describe realms and procedures.
 type reporter = report.Reporter
 
-// Router is one replica. It implements [admin.Source].
+// Router is one running router. It implements [admin.Source].
 type Router struct {
 	*reporter
 	cfg     Config
 	log     *slog.Logger
 	node    *cluster.Node
-	cpu     *cpulimit.Monitor // nil in virtual time
+	cpu     *cpulimit.Monitor // nil in tests that run in virtual time
 	clients transport.Server
 	http    *httpapi.Server
-	// certificate of the port for clients; nil without TLS.
+	// certificate is the TLS certificate of the client listener, or nil without TLS.
 	certificate *certificate
 	admin       *admin.Server
 	problems    *report.ProblemFinder
@@ -109,28 +106,28 @@ type Router struct {
 	realms   *realms.Set
 	logins   *login.Gate
 	served   atomic.Pointer[v1alpha1.RouterDocumentsState]
-	applying sync.Mutex        // documents
-	applied  *config.Documents // the last valid ones; guarded by applying
+	applying sync.Mutex        // held while documents are applied
+	applied  *config.Documents // the last valid documents; guarded by applying
 	keys     keyReport
-	joined   atomic.Bool // the replica has joined the others at some time
-	// joinWaitOver is closed when log-ins no longer wait for that; see joinwait.go.
+	joined   atomic.Bool // true once the router has joined the cluster
+	// joinWaitOver is closed when log-ins no longer wait for the router to join the cluster; see joinwait.go.
 	joinWaitOver chan struct{}
 	// documentsRead is closed when the first documents are served, or have proved invalid.
 	documentsRead chan struct{}
 	loaded        atomic.Bool // documents were applied at least once
 	quorum        atomic.Int64
-	draining      atomic.Bool // the replica is to stop
-	stopped       atomic.Bool // drainDelay is over
+	draining      atomic.Bool // the router was told to stop
+	stopped       atomic.Bool // drainDelay is over, and Drain has begun
 
-	ctx    context.Context // ends in Close
+	ctx    context.Context // canceled by Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
-	failed chan error // errors of ports that have failed
+	failed chan error // receives the errors of failed listeners
 	closed sync.Once
 }
 
-// Start starts a replica: it listens, serves clients and joins the other replicas. It is ready
-// ([Router.Missing]) shortly after. Stop it with Drain and Close, or let Run do both.
+// Start starts a router: it listens, serves clients and joins the other routers. It becomes ready ([Router.Missing]) shortly
+// after. Stop it with Drain and Close, or let Run do both.
 func Start(cfg Config) (*Router, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
@@ -243,7 +240,7 @@ func (r *Router) start() error {
 	return nil
 }
 
-// newHTTP returns the server of the HTTP requests that belong to no transport of WAMP.
+// newHTTP returns the server of the HTTP API, which handles calls, publications and event streams without a WAMP session.
 func (r *Router) newHTTP() *httpapi.Server {
 	return httpapi.New(httpapi.Config{
 		Realm: r.realms.HTTP, Admit: r.logins.AdmitRequest, Sessions: r.sessions,
@@ -264,7 +261,8 @@ func (r *Router) clientCAFailed(err error) {
 	r.log.Error("cannot use the new client CA file, the previous authorities stay in use", "error", err)
 }
 
-// documentSource is a fabric that also replaces the files of the documents. The peers file is then read only once.
+// documentSource is implemented by a test's Config.Fabric that supplies the documents in place of files. The router then
+// reads the peers file only once.
 type documentSource interface {
 	WatchDocuments(apply func(*config.Documents, error))
 }
@@ -317,9 +315,9 @@ func (r *Router) serve() {
 	r.wg.Go(r.realms.WatchMinority)
 }
 
-// connected serves one connection.
+// serveConn runs the sessions of one client connection.
 func (r *Router) connected(conn transport.Conn) {
-	liveness.Of(conn).SetRawSocketPings(false) // until HELLO names a client that answers them
+	liveness.Of(conn).SetRawSocketPings(false) // off until HELLO names a client library that answers pings
 	session.New(r.ctx, r.sessions, conn).Run(r)
 }
 
@@ -335,11 +333,11 @@ func (r *Router) AdminAddress() string { return r.adminListener.Addr().String() 
 // Realms returns the names of the served realms, sorted.
 func (r *Router) Realms() []string { return r.realms.Names() }
 
-// GossipAddress returns the address at which other replicas can join this one.
+// GossipAddress returns the address at which other routers can join this one.
 func (r *Router) GossipAddress() string { return r.node.GossipAddress() }
 
-// Run serves until ctx ends, continues for drainDelay, and then drains within drainTimeout. It
-// returns early when a port fails.
+// Run serves until ctx ends, continues for drainDelay, and then drains within drainTimeout. It returns early if a listener
+// fails.
 func (r *Router) Run(ctx context.Context) error {
 	defer r.Close()
 	select {
@@ -366,7 +364,7 @@ func (r *Router) drainTimeout() time.Duration {
 	return config.DefaultDrainTimeout
 }
 
-// closeTimeout bounds each step of Close.
+// closeTimeout limits the total time that Close waits for clients, administration requests and the last spans.
 const closeTimeout = 5 * time.Second
 
 // Close stops at once. Clients are notified, but open calls and answers are not awaited. Call Drain

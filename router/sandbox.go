@@ -5,7 +5,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/fabric"
 )
 
-// warnOfSandbox logs that silent callees are not detected where the kernel hides the state of TCP connections.
+// warnOfSandbox logs a warning if the kernel hides the state of TCP connections, as gVisor does. The router then cannot
+// detect unreachable callees.
 func (r *Router) warnOfSandbox() {
 	_, realSockets := r.cfg.Fabric.(fabric.Sockets)
 	if realSockets && socket.LacksTCPState() {

@@ -45,7 +45,7 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 	}
 }
 
-// waiting returns what the replica waits for before it serves clients.
+// waiting returns the reason why the router has not joined the cluster yet, or "" once it has.
 func (r *Router) waiting() string {
 	if r.hasJoined() {
 		return ""
@@ -53,10 +53,10 @@ func (r *Router) waiting() string {
 	return r.node.Waiting()
 }
 
-// maxUnreached bounds the addresses in the state.
+// maxUnreached is the most unreachable peer addresses that Router.State reports.
 const maxUnreached = 10
 
-// lookup returns the problems with the addresses of the other replicas, or nil.
+// lookup returns the errors in resolving or reaching the addresses of the other routers, or nil if there are none.
 func (r *Router) lookup() *v1alpha1.RouterLookupState {
 	l := r.node.Lookup()
 	if l.Error == "" && len(l.Unreached) == 0 {
@@ -72,10 +72,10 @@ func (r *Router) replica() string {
 	return "wamp-router"
 }
 
-// stopping is why a replica that is to stop is not ready.
+// stopping is the reason for not being ready that a stopping router reports.
 const stopping = "the router is stopping"
 
-// Missing implements admin.Source: it returns why the replica is not ready.
+// Missing implements admin.Source: it returns the reasons why the router is not ready.
 func (r *Router) Missing() []string {
 	if r.draining.Load() {
 		return []string{stopping}
@@ -83,8 +83,8 @@ func (r *Router) Missing() []string {
 	return r.NotServing()
 }
 
-// maxStall is how long a step of the cluster protocol may last in a router that is ready. Registrations, leases and
-// take-overs wait meanwhile.
+// maxStall is how long one step of the cluster protocol's loop may last before the router reports that it is not ready.
+// Registrations, leases and take-overs wait while a step is blocked.
 const maxStall = 2 * time.Second
 
 // SinceLastStep returns how long ago the cluster protocol began its latest step. A healthy router begins one every 20 ms.
@@ -96,14 +96,14 @@ func (r *Router) SinceLastStep() time.Duration {
 	return r.node.SinceLastStep()
 }
 
-// NotServing implements admin.Source: it returns why the replica does not serve clients. During
-// drainDelay it still does.
+// NotServing implements admin.Source: it returns the reasons why the router does not serve clients. Unlike Missing, it does
+// not report a stopping router during drainDelay.
 func (r *Router) NotServing() []string {
 	if r.stopped.Load() {
 		return []string{stopping}
 	}
 	stalled := r.node.SinceLastStep()
-	if stalled > maxStall { // what follows could wait for that step
+	if stalled > maxStall { // the calls below could block on the stalled step
 		return []string{"the cluster protocol has been in one step for " + stalled.Round(time.Second).String()}
 	}
 	var missing []string
@@ -130,8 +130,8 @@ func (r *Router) NotServing() []string {
 	return missing
 }
 
-// hasJoined reports whether the replica has joined the others since it started. It stays ready when
-// members join and leave later; calls that depend on the change wait shortly.
+// hasJoined reports whether the router has joined the cluster since it started. The result stays true when members join or
+// leave later; calls that depend on such a change wait briefly.
 func (r *Router) hasJoined() bool {
 	if !r.joined.Load() && r.node.Joined() {
 		r.joined.Store(true)
@@ -139,9 +139,9 @@ func (r *Router) hasJoined() bool {
 	return r.joined.Load()
 }
 
-// watchReadiness notifies the state stream when the readiness of the replica changes, when it joins
-// or leaves a minority, and at most once a second when it waits for something else, the addresses
-// of the others change, a token has an unknown key, or a registration is refused.
+// watchReadiness polls the router's state, and notifies the state stream of changes. It reports changes of readiness,
+// minority status, CPU shortage and surplus routers at once. It reports these at most once a second: the reason for not
+// having joined, errors with peer addresses, tokens with an unknown key, and refused registrations.
 func (r *Router) watchReadiness() {
 	look := time.NewTicker(readinessEvery)
 	defer look.Stop()
@@ -188,7 +188,8 @@ func (r *Router) watchReadiness() {
 	}
 }
 
-// reportCPUShortage returns the current CPU shortage. If it differs from the one before, it is reported.
+// reportCPUShortage returns the current warning about a CPU limit that is too low, or "". If the result differs from before,
+// it notifies the state stream and logs any warning.
 func (r *Router) reportCPUShortage(before string) string {
 	shortage := r.cpu.Shortage()
 	if shortage == before {
@@ -201,7 +202,8 @@ func (r *Router) reportCPUShortage(before string) string {
 	return shortage
 }
 
-// surplus returns the surplus of routers. A router that is still joining knows only some of the others.
+// surplus returns a warning if the running routers do not fit the WampCluster's number of replicas (see
+// cluster.Node.Surplus). It returns "" while the router is still joining, because it then knows only some of the others.
 func (r *Router) surplus() string {
 	if !r.joined.Load() {
 		return ""
@@ -209,7 +211,8 @@ func (r *Router) surplus() string {
 	return r.node.Surplus()
 }
 
-// reportSurplus returns the current surplus of routers. If it differs from the one before, it is reported.
+// reportSurplus returns the current warning about more routers than the WampCluster allows, or "". If the result differs
+// from before, it notifies the state stream and logs any warning.
 func (r *Router) reportSurplus(before string) string {
 	surplus := r.surplus()
 	if surplus == before {

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// statuses are the HTTP statuses of the errors of a router. docs/http-reference.md has the same table.
+// statuses maps the router's error URIs to HTTP statuses. docs/http-reference.md has the same table.
 var statuses = map[string]int{
 	wamp.ErrInvalidURI:                 http.StatusBadRequest,
 	wamp.ErrInvalidArgument:            http.StatusBadRequest,
@@ -42,8 +42,8 @@ var statuses = map[string]int{
 	wamp.ErrTimeout:                    http.StatusGatewayTimeout,
 }
 
-// statusOf returns the status of an error. Errors of applications are 422, and unknown ones that begin
-// with wamp., like the runtime error of a callee, 500.
+// statusOf returns the HTTP status for an error URI. It returns 422 for an application's error, and 500 for an unlisted URI
+// that begins with "wamp.", such as a callee's runtime error.
 func statusOf(uri string) int {
 	if status, ok := statuses[uri]; ok {
 		return status
@@ -54,14 +54,14 @@ func statusOf(uri string) int {
 	return http.StatusUnprocessableEntity
 }
 
-// bodyErrors are the errors for bodies that were not read, by status.
+// bodyErrors maps the HTTP status for a request body that could not be read to a WAMP error URI.
 var bodyErrors = map[int]string{
 	http.StatusBadRequest:            wamp.ErrInvalidArgument,
 	http.StatusRequestEntityTooLarge: wamp.ErrPayloadSizeExceeded,
 	http.StatusServiceUnavailable:    wamp.ErrUnavailable,
 }
 
-// answer writes a JSON text. It has parts, so that a large payload is not copied.
+// answer writes a JSON response. The body is passed in parts, so that a large payload is not copied.
 func (q *request) answer(status int, parts ...[]byte) {
 	if q.postponeStream(status) {
 		return
@@ -72,20 +72,21 @@ func (q *request) answer(status int, parts ...[]byte) {
 	q.respond(status, append(parts, []byte("\n"))...)
 }
 
-// respond writes a whole response.
+// respond writes a complete response, whose body is the concatenation of parts.
 func (q *request) respond(status int, parts ...[]byte) {
 	length := 0
 	for _, part := range parts {
 		length += len(part)
 	}
 	ctx := q.ctx
-	if ctx == nil || length <= budget.Small { // it may report why the request has ended
+	// Write a small response even if the request was canceled, since it may report the reason.
+	if ctx == nil || length <= budget.Small {
 		ctx = context.Background()
 	}
 	h := q.w.Header()
 	h.Set("Content-Length", strconv.Itoa(length))
 	q.r.LimitAnswer(q.w)
-	if q.server.cfg.Stopping() { // also if it began to stop while the request was open
+	if q.server.cfg.Stopping() { // the router may have begun to stop while the request was open
 		h.Set("Connection", "close")
 		defer q.output.flush(ctx) // the router may close its connections as soon as no request is open
 	}
@@ -97,12 +98,12 @@ func (q *request) respond(status int, parts ...[]byte) {
 	}
 }
 
-// refuse answers with an error of the router.
+// refuse writes an error response with the error URI uri, and text as the error's only argument.
 func (q *request) refuse(status int, uri, text string) {
 	q.answer(status, errorParts(uri, wamp.MustPayload(wamp.JSON, []any{strings.ToValidUTF8(text, "?")}, nil))...)
 }
 
-// refuseClient answers a client that is not admitted.
+// refuseClient writes the response for a failed authentication, and asks for the connection to be closed.
 func (q *request) refuseClient(r *session.Refusal) {
 	status := statusOf(r.URI)
 	if status == http.StatusUnprocessableEntity || r.URI == wamp.ErrNoSuchPrincipal { // the error of an authenticator
@@ -112,7 +113,8 @@ func (q *request) refuseClient(r *session.Refusal) {
 	h.Set("Connection", "close")
 	switch status {
 	case http.StatusUnauthorized:
-		// A browser would open a dialog for a password, and add that to the requests of other pages too.
+		// Do not offer Basic to browsers. They would open a password dialog, and then add the password to other pages'
+		// requests too.
 		if q.r.Header.Get("Sec-Fetch-Mode") == "" && q.r.Header.Get("Origin") == "" {
 			h.Add("WWW-Authenticate", `Basic realm="WAMP", charset="UTF-8"`)
 		}
@@ -123,8 +125,9 @@ func (q *request) refuseClient(r *session.Refusal) {
 	q.refuse(status, r.URI, r.Message)
 }
 
-// closeInMinority closes the connection after the answer if a router without a majority has refused the call, or has got no
-// decision from the authorizer. A load balancer sends only new connections to the majority.
+// closeInMinority sets "Connection: close" if the request failed because this router is in the minority of a split: the call
+// was refused for that reason, or the authorizer gave no decision. The client must reconnect, because a load balancer sends
+// only new connections to the majority.
 func (q *request) closeInMinority() {
 	minority := q.server.cfg.Minority
 	lacksAuthorizer := q.authorizerIsDown() && minority != nil && minority()
@@ -133,14 +136,14 @@ func (q *request) closeInMinority() {
 	}
 }
 
-// fail answers with the ERROR of a call or publication. Crossbar.io answers with the status 200, and so do
-// requests in its form.
+// fail writes the ERROR of a call or publication as the response. A request in Crossbar.io's format, with the URI in the
+// body, gets the status 200, as it would from Crossbar.io.
 func (q *request) fail(a *answer) {
 	q.closeInMinority()
 	status := http.StatusOK
 	if q.uri != "" || q.stream != nil || q.results != nil {
 		status = statusOf(a.error)
-		if a.error == wamp.ErrTimeout && refusals.IsMarked(a.payload) { // spec.queue has refused it, so it can be repeated
+		if a.error == wamp.ErrTimeout && refusals.IsMarked(a.payload) { // the call timed out in the queue (spec.queue), so a retry is safe
 			status = http.StatusServiceUnavailable
 		}
 		if status == http.StatusServiceUnavailable {
@@ -154,7 +157,7 @@ func (q *request) retryAfter(d time.Duration) {
 	q.w.Header().Set("Retry-After", strconv.Itoa(int((d+time.Second-1)/time.Second)))
 }
 
-// The fixed parts of a result. They are never modified.
+// The constant fragments of a result's JSON. They are never modified.
 var (
 	openArgs    = []byte(`{"args":`)
 	openKwargs  = []byte(`{"kwargs":`)
@@ -163,8 +166,8 @@ var (
 	nullResult  = []byte(`{"args":[null]}`)
 )
 
-// resultParts returns a result, without allocating; unused parts are empty. As from Crossbar.io it has no args when there
-// are only kwargs, and null as its argument when there is nothing.
+// resultParts returns the JSON of a result in parts, without allocating; unused parts are empty. As in Crossbar.io, args is
+// omitted if there are only kwargs, and is [null] if p is empty.
 func resultParts(p wamp.Payload) [5][]byte {
 	switch args, kwargs := !empty(p.Args), !empty(p.Kwargs); {
 	case args && kwargs:

@@ -16,15 +16,16 @@ import (
 // a text, do not count against a client's backlog, and cost the sender's goroutine nothing.
 
 const (
-	// escapedChunk is the size from which escaped text is written.
+	// escapedChunk is how many bytes of escaped text are buffered before a write.
 	escapedChunk = 16 << 10
-	// longestEscape is the size of a surrogate pair.
+	// longestEscape is the length of the longest JSON escape of one character: a surrogate pair.
 	longestEscape = len(`\ud83d\ude00`)
-	// maxGrowth is the most bytes of an escape for each byte of valid UTF-8.
+	// maxGrowth is the largest factor by which escaping can lengthen valid UTF-8.
 	maxGrowth = 3
 )
 
-// writeASCII is write for whole events, in which only JSON strings have characters outside ASCII.
+// writeASCII is like write, but replaces non-ASCII characters with JSON escapes. text must consist of whole server-sent
+// events, with such characters only inside JSON strings.
 func (o *output) writeASCII(ctx context.Context, text []byte) bool {
 	if isASCII(text) {
 		return o.write(ctx, text)
@@ -40,7 +41,7 @@ func (o *output) writeASCII(ctx context.Context, text []byte) bool {
 	return true
 }
 
-// isASCII reports whether text has only ASCII. It reads whole words, since every byte of every stream passes here.
+// isASCII reports whether text contains only ASCII. It reads 8 bytes at a time, since it checks every byte of every stream.
 func isASCII(text []byte) bool {
 	const highBits = 0x8080808080808080
 	var seen uint64
@@ -55,7 +56,8 @@ func isASCII(text []byte) bool {
 	return seen&highBits == 0
 }
 
-// escapeChunk appends text in ASCII until chunk has reached escapedChunk, and also returns the rest of text.
+// escapeChunk appends text to chunk, with JSON escapes for non-ASCII characters, until chunk has escapedChunk bytes. It
+// returns the extended chunk and the unprocessed rest of text.
 func escapeChunk(chunk, text []byte) (filled, rest []byte) {
 	for len(text) > 0 && len(chunk) < escapedChunk {
 		if text[0] < utf8.RuneSelf {

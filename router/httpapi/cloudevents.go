@@ -18,7 +18,8 @@ import (
 
 // This file follows "HTTP Protocol Binding" and "HTTP 1.1 Web Hooks" of CloudEvents 1.0.
 
-// eventMode is how a request carries CloudEvents. One in structured mode is a webhook like any other.
+// eventMode is the CloudEvents content mode of a request. Structured mode needs no value: such a request is handled like any
+// other webhook.
 type eventMode int
 
 const (
@@ -28,9 +29,9 @@ const (
 )
 
 const (
-	// maxBatch is the number of events in the largest batch, as in Azure Event Grid.
+	// maxBatch is the most CloudEvents that one batch may contain, as in Azure Event Grid.
 	maxBatch = 5000
-	// tokenParameter has the bearer token of a sender that cannot set headers.
+	// tokenParameter is the query parameter for the bearer token of a sender that cannot set headers.
 	tokenParameter = "access_token"
 )
 
@@ -51,13 +52,15 @@ func (q *request) eventMode() eventMode {
 	return ordinaryMode
 }
 
-// adaptSender rewrites the headers of a webhook to those of other clients.
+// normalizeWebhookHeaders makes an incoming webhook look like other requests: it moves an Origin that is only a host name to
+// WebHook-Request-Origin, and copies a token from the query to Authorization.
 func (q *request) adaptSender() {
 	if !q.isWebhook() {
 		return
 	}
 	h := q.r.Header
-	// Event Grid names itself in Origin, as version 1.0 required. Browsers send a scheme, or null.
+	// Azure Event Grid sends its host name in Origin, as CloudEvents 1.0 required. A browser's Origin has a scheme, or is
+	// null.
 	if origin := h.Get("Origin"); strings.Contains(origin, ".") && !strings.Contains(origin, ":") {
 		h.Set("WebHook-Request-Origin", origin)
 		h.Del("Origin")
@@ -67,7 +70,8 @@ func (q *request) adaptSender() {
 	}
 }
 
-// allowSender answers the handshake with which a sender asks for consent.
+// allowSender sets the response headers for the CloudEvents validation handshake, with which a webhook's sender asks for
+// permission to deliver events.
 func (q *request) allowSender() {
 	sender := q.r.Header.Get("WebHook-Request-Origin")
 	if sender == "" {
@@ -81,7 +85,8 @@ func (q *request) allowSender() {
 	q.w.Header().Set("WebHook-Allowed-Rate", perMinute)
 }
 
-// decodeAttribute undoes the percent-encoding of a ce- header. Some senders do not encode, so other values stay.
+// decodeAttribute undoes the percent-encoding of a CloudEvents header (Ce-*). Some senders do not encode, so a value that
+// cannot be decoded is returned unchanged, as are the values of other headers.
 func decodeAttribute(name, value string) string {
 	if decoded, err := url.PathUnescape(value); err == nil && strings.HasPrefix(name, "Ce-") && utf8.ValidString(decoded) {
 		return decoded
@@ -89,7 +94,8 @@ func decodeAttribute(name, value string) string {
 	return value
 }
 
-// opaqueData returns the data of an event in binary mode, unless it is JSON: nil, text or bytes.
+// opaqueData returns the data of a CloudEvent in binary mode as nil, a string or bytes. ok is false if the request is in
+// another mode, or if the data is JSON.
 func (q *request) opaqueData(body []byte) (data any, ok bool) {
 	if q.eventMode() != binaryMode {
 		return nil, false
@@ -99,7 +105,7 @@ func (q *request) opaqueData(body []byte) (data any, ok bool) {
 		return nil, true
 	case strings.HasSuffix(kind, "/json") || strings.HasSuffix(kind, "+json"):
 		return nil, false
-	case kind == "" || kind == "application/x-www-form-urlencoded": // the default of curl
+	case kind == "" || kind == "application/x-www-form-urlencoded": // curl's default content type
 		_, err := wamp.ParseValue(wamp.JSON, body)
 		return body, err != nil
 	case (strings.HasPrefix(kind, "text/") || strings.HasSuffix(kind, "xml")) && utf8.Valid(body):
@@ -108,7 +114,7 @@ func (q *request) opaqueData(body []byte) (data any, ok bool) {
 	return body, true
 }
 
-// splitBatch returns the events of a batch, which is the only element of args.
+// splitBatch returns the JSON of each CloudEvent in a batch. args is a JSON list whose only element is the batch.
 func splitBatch(args []byte) (events [][]byte, err error) {
 	elements, ok := wamp.Value{Format: wamp.JSON, Raw: args[1 : len(args)-1]}.Elements()
 	if !ok {
@@ -123,7 +129,7 @@ func splitBatch(args []byte) (events [][]byte, err error) {
 	return events, nil
 }
 
-// publishBatch publishes each event as if it had come alone, in order and within the sender's rate.
+// publishBatch publishes each CloudEvent of a batch separately, in order and within the sender's rate limit.
 func (q *request) publishBatch(in *input) {
 	events, err := splitBatch(in.payload.Args)
 	if err != nil {
@@ -143,7 +149,8 @@ func (q *request) publishBatch(in *input) {
 	q.acknowledge()
 }
 
-// awaitRate waits until the sender may send another message. It reports false when the request ends first.
+// awaitRate waits until the rate limit allows the sender another message. It returns false if the request ends or the router
+// stops first.
 func (q *request) awaitRate() bool {
 	for q.ctx.Err() == nil {
 		wait := q.server.rateLimit.take(q.session, q.exchange.info.Peer)
@@ -160,12 +167,14 @@ func (q *request) awaitRate() bool {
 	return false
 }
 
-// acknowledge answers without a body. Knative counts a body that is no event as a failure, and sends again.
+// acknowledge responds with 204 and no body. Knative treats a response body that is not a CloudEvent as a failure, and
+// retries.
 func (q *request) acknowledge() {
 	q.respond(http.StatusNoContent)
 }
 
-// replyWithEvent answers a call in binary mode: with an event whose data is the result, if there is one.
+// replyWithEvent responds to a call that arrived as a CloudEvent in binary mode. The response is a CloudEvent with result as
+// its data, or 204 if result is empty.
 func (q *request) replyWithEvent(result wamp.Payload) {
 	if (empty(result.Args) || string(result.Args) == "[null]") && empty(result.Kwargs) {
 		q.acknowledge()

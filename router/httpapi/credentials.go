@@ -17,25 +17,26 @@ import (
 
 // Credentials identify the sender of a request.
 type Credentials struct {
-	// AuthID is the claimed name. It may be empty with a ticket.
+	// AuthID is the authid that the sender claims. It may be empty if Method is auth.Ticket.
 	AuthID string
-	// Method is auth.Ticket, auth.WampCRA for a signed request, or auth.Anonymous for one without
-	// credentials, which may come over a connection with a certificate.
+	// Method is auth.Ticket, auth.WampCRA for a signed request, or auth.Anonymous for a request without credentials. In the
+	// last case, Check also tries the connection's client certificate.
 	Method string
 
 	ticket string
-	// proves checks a signed request, whose body, action and URI are set before Check.
+	// proves verifies the request's signature, and is nil for an unsigned request. For a signed request, body, action and
+	// uri must be set before Check is called.
 	proves proof
 	scheme v1alpha1.SignatureScheme
 	body   []byte
 	action auth.Action
 	uri    string
-	// alsoStandard checks a signature of Standard Webhooks that came beside another proof, or is nil. GitLab sends
-	// both if a webhook has a secret token and a signing token.
+	// standardFallback verifies a Standard Webhooks signature that came in addition to the header of another scheme, or is
+	// nil. GitLab sends both if a webhook has a secret token and a signing token.
 	alsoStandard proof
 }
 
-// proof reports whether a request was made with a secret.
+// proof reports whether a request's signature or token is valid for secret and body.
 type proof func(secret, body []byte) bool
 
 // Check authenticates the sender of a request by the rules of a realm.
@@ -64,9 +65,9 @@ func (c *Credentials) checkSigned(rules *auth.Realm, scheme v1alpha1.SignatureSc
 	})
 }
 
-// ambiguous reports whether the signature of a webhook could have been made for something else. Its
-// text is chosen by the sender, so it can be a challenge of WAMP-CRA, or the text of a signed request
-// or of another scheme. The latter two are not JSON.
+// ambiguous reports whether a webhook's signature could have been made for another purpose. The sender chooses the signed
+// body, so the body could be a WAMP-CRA challenge, or the signed text of a Crossbar.io request or of another scheme. The
+// latter two are recognized by not being JSON.
 func (c *Credentials) ambiguous(scheme v1alpha1.SignatureScheme) bool {
 	if scheme == v1alpha1.SchemeCrossbar || scheme == v1alpha1.SchemeGitLab {
 		return false
@@ -125,11 +126,12 @@ func (q *request) credentials() (c *Credentials, why string) {
 // signatureParameters are the query parameters of a signed request.
 var signatureParameters = []string{"key", "timestamp", "seq", "nonce", "signature"}
 
-// integer matches seq and nonce. Some senders make the nonce of 128 random bits.
+// integer matches the query parameters seq and nonce of a signed request. It allows many digits, because some senders use
+// 128 random bits as the nonce.
 var integer = regexp.MustCompile(`^[+-]?[0-9]{1,80}$`)
 
-// target returns the line that is signed before the body: the path, and the match of a pattern. It is
-// empty in the form of Crossbar.io, whose body has the URI.
+// signedPath returns the line that precedes the body in the signed text: the path, with the query parameter match if there
+// is one. It returns "" for a request in Crossbar.io's format, whose URI is in the body.
 func (q *request) target(query url.Values) string {
 	if q.operation.field != "" && q.uri == "" {
 		return ""
@@ -140,7 +142,8 @@ func (q *request) target(query url.Values) string {
 	return q.r.URL.EscapedPath() + "\n"
 }
 
-// signatureOf reads the query of a signed request, as Crossbar.io defines it.
+// signatureOf returns the credentials in the query of a signed request, as Crossbar.io defines it, or the reason why they
+// are invalid.
 func signatureOf(query url.Values, target string, now time.Time) (c *Credentials, why string) {
 	for _, name := range signatureParameters {
 		if values := query[name]; len(values) != 1 || values[0] == "" {

@@ -9,12 +9,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lenient reports whether the body is read as the HTTP bridge of Crossbar.io reads it.
+// lenient reports whether the request body is parsed as tolerantly as the HTTP bridge of Crossbar.io parses it.
 func (q *request) lenient() bool { return q.uri == "" && q.realm.Access.Load().Crossbar() }
 
-// ignoredByCrossbar reports whether Crossbar.io ignores a field of the body: an unknown one, or one that
-// is false in Python. PHP writes an empty dictionary as []. The URI of the other operation is not
-// ignored, so that a signed call is no valid publication.
+// ignoredByCrossbar reports whether Crossbar.io ignores a field of the request body: an unknown field, or a value that is
+// falsy in Python, such as the [] that PHP writes for an empty dictionary. "procedure" and "topic" are never ignored, so
+// that a signed call cannot be replayed as a publication.
 func ignoredByCrossbar(key string, value wamp.Value) bool {
 	switch key {
 	case "procedure", "topic":
@@ -30,7 +30,8 @@ func ignoredByCrossbar(key string, value wamp.Value) bool {
 
 var audienceOptions = []string{"eligible", "eligible_authid", "eligible_authrole", "exclude", "exclude_authid", "exclude_authrole"}
 
-// withAudienceLists returns the options with a list in place of each single session, name or role.
+// withAudienceLists returns a copy of options in which each eligible* or exclude* option with a single value is wrapped in a
+// list.
 func withAudienceLists(options wamp.Dict) wamp.Dict {
 	w := wamp.StartDict(wamp.JSON, nil)
 	for key, value := range options.All() {
@@ -42,13 +43,14 @@ func withAudienceLists(options wamp.Dict) wamp.Dict {
 	return w.Dict()
 }
 
-// crossbarWebhook reports whether a webhook asks for the event and the answer of Crossbar.io.
+// crossbarWebhook reports whether the request is a webhook with format=crossbar, which selects Crossbar.io's format for the
+// event and the response.
 func (q *request) crossbarWebhook() bool {
 	return q.isWebhook() && q.r.URL.Query().Get("format") == "crossbar"
 }
 
-// subscribersVerify reports whether the signature of a webhook is for its receivers. Crossbar.io checks only that
-// of GitHub, so its applications check others themselves, from the headers and the text of the body.
+// subscribersVerify reports whether the subscribers, not the router, verify a webhook's signature. Crossbar.io verifies only
+// GitHub's signatures, so its applications verify other senders themselves, from the headers and the raw body.
 func (q *request) subscribersVerify() bool {
 	return q.crossbarWebhook() && q.r.URL.Query().Get(webhookParameter) == ""
 }
@@ -58,7 +60,7 @@ func (q *request) acceptsText() bool {
 	return q.crossbarWebhook() || q.isWebhook() && q.realm.Access.Load().Crossbar()
 }
 
-// textWebhook returns the input for a webhook whose payload is passed on as text.
+// textWebhook builds the call or publication for a webhook whose body is passed on as a string.
 func (q *request) textWebhook(body []byte) (*input, error) {
 	if !utf8.Valid(body) {
 		return nil, errors.New("the payload of the webhook is not text in UTF-8")
@@ -76,7 +78,7 @@ func (q *request) textWebhook(body []byte) (*input, error) {
 	return &input{uri: q.uri, payload: payload}, err
 }
 
-// acceptWebhook answers a webhook as Crossbar.io does.
+// acceptWebhook responds to a webhook with 202 and "OK", as Crossbar.io does.
 func (q *request) acceptWebhook() {
 	q.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	q.respond(http.StatusAccepted, []byte("OK"))

@@ -3,11 +3,12 @@
 //
 // This package is not a public API. Its released names keep working.
 //
-// A request gets a [session.Session] of its own that no list contains and that costs the cluster nothing.
-// Dealer and broker treat it like that of a client, so permissions, disclosure, timeouts, held and repeated
-// calls are the same. Its connection is an exchange, which keeps the one answer.
+// Each request gets its own [session.Session], which is in no session list and is not announced to the other routers. Dealer
+// and broker treat it like a WAMP client's session, so permissions, disclosure, timeouts, and held and retried calls work
+// the same. In place of a connection the session has an exchange, which stores the request's single answer.
 //
-// [Server.Handler] finds the realm and, in the table operations, what the path asks for. request.go authenticates the
-// request with [Credentials.Check] and passes a CALL or PUBLISH on. The dealer writes the RESULT to the exchange
-// (exchange.go), and answer.go writes the response. streamedcall.go sends progressive results as server-sent events.
+// [Server.Handler] finds the realm that the path names, and looks up the operation in the map operations. request.go
+// authenticates the request with [Credentials.Check] and passes a CALL or PUBLISH on. The dealer writes the RESULT to the
+// exchange (exchange.go), and answer.go writes the response. streamedcall.go sends progressive results as server-sent
+// events.
 package httpapi

@@ -21,23 +21,25 @@ import (
 )
 
 const (
-	// aliveEvery is how often a stream without events carries a comment, so that proxies keep it.
+	// keepAliveInterval is how often a stream of server-sent events carries a comment line, so that proxies do not close an
+	// idle stream.
 	aliveEvery   = 15 * time.Second
 	aliveComment = ":\n\n"
-	// minRetry is the shortest time until browsers connect again. Up to the same time is added, so that the
-	// clients of a router that stops do not all come at once.
+	// minRetry is the shortest reconnection delay that browsers are told to use. Random jitter of up to the same length is
+	// added, so that the clients of a stopping router do not all reconnect at once.
 	minRetry = 500 * time.Millisecond
 )
 
-// subscription is what a request for events asks for.
+// subscription holds the parameters of a request for an event stream.
 type subscription struct {
 	topic    string
 	match    wamp.Match
 	retained bool
-	position string // empty for a new client
+	position string // where to resume in the history; empty without Last-Event-ID
 }
 
-// eventsQuery parses the query of a request for events. Besides credentials it may have match and get_retained.
+// eventsQuery parses the query of a request for an event stream. Besides credentials, only match and get_retained are
+// allowed.
 func eventsQuery(raw string) (url.Values, error) {
 	query, err := url.ParseQuery(raw)
 	if err != nil {
@@ -77,8 +79,8 @@ func (q *request) subscription() (s subscription, err error) {
 	return s, err
 }
 
-// events sends the events of a topic or pattern until the client leaves, as server-sent events (HTML
-// Standard, section 9.2). With Last-Event-ID the stream begins with the stored events after that one.
+// events sends the events of a topic or pattern as server-sent events (HTML Standard, section 9.2), until the client
+// disconnects. With Last-Event-ID, the stream begins with the stored events that follow the event with that ID.
 func (q *request) events(*input) {
 	s, err := q.subscription()
 	if err != nil {
@@ -89,7 +91,7 @@ func (q *request) events(*input) {
 		q.subscriber.EndSubscriptions()
 		q.server.cfg.Close(q.session.ID)
 		q.stream.close()
-		q.r.LimitAnswer(q.w) // for the end of the body
+		q.r.LimitAnswer(q.w) // sets a deadline for writing the end of the response
 	}()
 	options := wamp.MustDict(wamp.JSON, map[string]any{"match": s.match.String(), "get_retained": s.retained, cursor.Key: s.position})
 	m := &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: s.topic, Dict: options}
@@ -110,8 +112,8 @@ func (q *request) events(*input) {
 	}
 }
 
-// authorizerIsDown reports whether the request's authorizer was away, timed out or raised an unexpected exception. Its
-// other errors may be its way to refuse.
+// authorizerIsDown reports whether the request's authorizer was unreachable, timed out or raised an unexpected exception. It
+// returns false for other errors, since an authorizer may raise them to deny a request.
 func (q *request) authorizerIsDown() bool {
 	last := q.session.LastAnswer()
 	if last == nil {
@@ -126,7 +128,7 @@ func (q *request) authorizerIsDown() bool {
 func (q *request) beginStream() {
 	h := q.w.Header()
 	h.Set("Content-Type", "text/event-stream")
-	// Without these, nginx and proxies that compress would wait for more.
+	// Without these headers, nginx and compressing proxies would buffer the events.
 	h.Set("X-Accel-Buffering", "no")
 	h.Set("Cache-Control", "no-store, no-transform")
 	q.w.WriteHeader(http.StatusOK)
@@ -136,8 +138,8 @@ func appendRetry(b []byte, least time.Duration) []byte {
 	return fmt.Appendf(b, "retry: %d\n\n", (least + rand.N(least)).Milliseconds())
 }
 
-// postponeStream answers a temporary refusal of EventSource with a stream that ends at once, and reports whether
-// it did. EventSource never connects again after a status other than 200.
+// postponeStream replaces a 429 or 503 response to a browser's EventSource with a stream that sets a retry delay and ends.
+// It reports whether it did so. EventSource never reconnects after a status other than 200.
 func (q *request) postponeStream(status int) bool {
 	temporary := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
 	if !temporary || q.r.Method != http.MethodGet || q.r.Header.Get("Accept") != "text/event-stream" {
@@ -151,7 +153,7 @@ func (q *request) postponeStream(status int) bool {
 	return true
 }
 
-// sendEvents sends events until the client leaves, may no longer have them, or is to connect elsewhere.
+// sendEvents sends events until the client disconnects or loses its permission, or the router drains.
 func (q *request) sendEvents(s *subscription) {
 	alive := time.NewTicker(aliveEvery)
 	defer alive.Stop()
@@ -193,8 +195,8 @@ func (q *request) write(text []byte) bool {
 	return q.output.writeASCII(q.ctx, text)
 }
 
-// positionOf returns the position of an event id. The id has the publication, its time in microseconds since 1970 and,
-// for a topic with a history, the position.
+// positionOf returns the position in the event history for a Last-Event-ID. Such an ID consists of the publication ID, a
+// time in microseconds since 1970 and, for a topic with a history, the position. A missing position is estimated.
 func (q *request) positionOf(id string, s *subscription) (string, error) {
 	publication, rest, _ := strings.Cut(id, "-")
 	stamp, at, _ := strings.Cut(rest, "-")
@@ -232,11 +234,11 @@ func appendData(b []byte, topic string, details wamp.Dict, payload wamp.Payload)
 	return append(b, endOfEvent...)
 }
 
-// blankLineBreaks puts a JSON text on one line, so that it cannot end its event or begin another. Its line breaks are white
-// space between values: strings have none.
+// blankLineBreaks replaces the line breaks in a JSON text with spaces, so that the text cannot end its server-sent event or
+// begin another. The value is unchanged, because JSON strings contain no raw line breaks.
 func blankLineBreaks(text []byte) {
 	if bytes.IndexByte(text, '\n') < 0 && bytes.IndexByte(text, '\r') < 0 {
-		return // the usual case, which these searches find much faster than the loop
+		return // the usual case; IndexByte is much faster than the loop below
 	}
 	for i, c := range text {
 		if c == '\n' || c == '\r' {

@@ -12,13 +12,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// exchange is the connection of a session that makes one request. It implements session.Conn and keeps
-// the first answer.
+// exchange implements session.Conn for the session of one HTTP request. It stores the first answer that the dealer or broker
+// sends.
 type exchange struct {
 	info    *transport.Info
 	via     backlog.Via
 	unread  *account
-	answers chan *answer // has room for one
+	answers chan *answer // has a capacity of 1
 
 	refusedInMinority atomic.Bool
 }
@@ -35,7 +35,8 @@ type answer struct {
 	payload wamp.Payload
 }
 
-// Send keeps an answer. Progressive results are dropped, since the client gets one answer.
+// Send stores m as the request's answer, unless an answer is already stored. It drops progressive results, since the client
+// gets only one response.
 func (x *exchange) Send(m *wamp.Message) error {
 	a := &answer{id: m.ID, payload: m.Payload}
 	switch m.Type {
@@ -63,7 +64,7 @@ func (x *exchange) Send(m *wamp.Message) error {
 // SendVia implements session.Conn.
 func (x *exchange) SendVia(_ *backlog.Via, m *wamp.Message) error { return x.Send(m) }
 
-// SendEncoded implements session.Conn. Only events are sent in this way.
+// SendEncoded implements session.Conn. It does nothing, because only events are sent already encoded.
 func (x *exchange) SendEncoded([]byte) error { return nil }
 
 // Output implements contract.OutputReporter.
@@ -74,7 +75,7 @@ func (x *exchange) Format() wamp.Format   { return wamp.JSON }
 func (x *exchange) Info() *transport.Info { return x.info }
 func (x *exchange) Via() *backlog.Via     { return &x.via }
 
-// The other methods of session.Conn have no effect: nothing arrives here, and nothing waits.
+// The other methods of session.Conn do nothing, because an exchange reads no messages and has no send queue.
 func (x *exchange) ReadMessage() ([]byte, error)          { return nil, io.EOF }
 func (x *exchange) Wake()                                 {}
 func (x *exchange) Left()                                 {}

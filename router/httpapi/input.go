@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// input is the content of a request.
+// input is the call or publication that was parsed from an HTTP request.
 type input struct {
 	uri     string
 	options wamp.Dict
@@ -19,7 +19,7 @@ type input struct {
 
 const bodyForm = `{"args": […], "kwargs": {…}, "options": {…}}, each of which may be absent`
 
-// parse reads the body. With the URI in the path it may be empty or a list of arguments.
+// parse parses the request body. If the URI is in the path, the body may also be empty or a list of arguments.
 func (q *request) parse(body []byte) (*input, error) {
 	in := &input{uri: q.uri, payload: wamp.Payload{Format: wamp.JSON}}
 	if q.operation.field == "" {
@@ -67,7 +67,7 @@ func (q *request) parse(body []byte) (*input, error) {
 	return in, nil
 }
 
-// set reads a field of the body. null counts as absent.
+// set validates one field of the request body, and stores it. A null for args, kwargs or options is treated as absent.
 func (in *input) set(q *request, key string, value wamp.Value) error {
 	dict, isDict := value.Dict()
 	_, isList := value.Elements()

@@ -11,10 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An option that selects receivers works only in the field options of the body. Anywhere else it is dropped or sent as
-// data, and the event reaches everybody. A correct program may mean it so, therefore it is logged and not refused.
+// An option that selects receivers, such as eligible, works only in the field "options" of the request body. Anywhere else
+// it is dropped or sent as data, and the event reaches all subscribers. A correct program may intend that, so the router
+// logs a warning and does not refuse the request.
 
-// The log lines for misplaced options.
+// The warnings for options that have no effect where the request has put them.
 const (
 	inQuery   = "ignoring a query parameter of an HTTP request: an option selects receivers only in the field options of the body"
 	inBody    = "ignoring a field of an HTTP request: an option selects receivers only in the field options of the body"
@@ -23,10 +24,10 @@ const (
 	notStream = "ignoring a query parameter of an HTTP request: only stream=true asks for a stream"
 )
 
-// audienceOption matches eligible, exclude_authid, eligibleAuthid and their like, but not excluded.
+// audienceOption matches names such as "eligible", "exclude_authid" and "eligibleAuthid", but not "excluded".
 var audienceOption = regexp.MustCompile(`^(eligible|exclude)($|[^a-z])`)
 
-// selectsReceivers reports whether a name looks like that of an option that selects subscribers or a callee.
+// selectsReceivers reports whether name looks like an option that selects subscribers or a callee.
 func (q *request) selectsReceivers(name string) bool {
 	if q.operation.action == auth.Call {
 		return name == "rkey"
@@ -34,7 +35,8 @@ func (q *request) selectsReceivers(name string) bool {
 	return audienceOption.MatchString(name)
 }
 
-// logMisplacedOptions logs the misplaced options of an authenticated call or publication.
+// logMisplacedOptions warns of options in an authenticated call or publication that have no effect where they are, such as
+// "eligible" in the query. It logs each warning once per realm and option.
 func (q *request) logMisplacedOptions(in *input) {
 	logOnce := func(line, name string) {
 		name = strings.Clone(clientlog.Truncate(name))

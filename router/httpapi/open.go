@@ -9,13 +9,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 
-// errRevoked is why a request ends whose sender has lost its access.
+// errRevoked is the cause with which a request is canceled when its sender loses access to the realm.
 var errRevoked = errors.New("the realm no longer admits the sender of this request")
 
-// errStopped is why a call ends that has outlasted the drain.
+// errStopped is the error for a call that is still open when the drain times out.
 var errStopped = errors.New("the router stopped before the callee answered")
 
-// admitted holds the requests of a realm from their authentication to their end.
+// admitted is the set of a realm's HTTP requests that are authenticated and have not ended.
 type admitted struct{ requests atomic.Pointer[sync.Map] } // a pointer keeps Realm comparable
 
 func (a *admitted) set() *sync.Map {
@@ -36,7 +36,7 @@ func (a *admitted) all() (requests []*request) {
 	return requests
 }
 
-// Recheck ends the requests and streams that the current rules no longer allow.
+// Recheck ends the requests and streams that the realm's current access rules no longer allow.
 func (r *Realm) Recheck() {
 	for _, q := range r.admitted.all() {
 		q.recheck()
@@ -51,7 +51,7 @@ func (q *request) recheck() {
 	}
 }
 
-// Evict ends the selected streams and batches.
+// Evict ends the streams and CloudEvents batches whose sessions v selects.
 func (r *Realm) Evict(v broker.Eviction) {
 	for _, q := range r.admitted.all() {
 		if q.lasting && v.Selects(q.session) {
@@ -60,7 +60,7 @@ func (r *Realm) Evict(v broker.Eviction) {
 	}
 }
 
-// Streams returns the sessions of the open event streams, with their subscribers.
+// Streams maps the session of each open event stream to its broker client.
 func (r *Realm) Streams() map[*session.Session]*broker.Client {
 	streams := map[*session.Session]*broker.Client{}
 	for _, q := range r.admitted.all() {
@@ -71,8 +71,8 @@ func (r *Realm) Streams() map[*session.Session]*broker.Client {
 	return streams
 }
 
-// end ends a request, even while its client does not read. It does not block, and may be called from
-// any goroutine.
+// end cancels the request with cause, and interrupts a write that is blocked because the client does not read. It does not
+// block, and may be called from any goroutine.
 func (q *request) end(cause error) {
 	q.cancel(cause)
 	q.output.interrupt()

@@ -11,10 +11,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Procedure is a declared procedure.
+// Procedure describes a WampProcedure for the realm's OpenAPI document.
 type Procedure struct {
 	URI string
-	// Timeout is the declared one, or 0.
+	// Timeout is the procedure's declared call timeout, or 0 if it has none.
 	Timeout time.Duration
 }
 
@@ -31,7 +31,8 @@ func content(description string, schema object) object {
 	return object{"description": description, "content": object{"application/json": object{"schema": schema}}}
 }
 
-// components are the same for all procedures, since a WampProcedure does not declare types.
+// components is the section "components" of the OpenAPI document. All procedures share its schemas, since a WampProcedure
+// does not declare types.
 var components = object{
 	"securitySchemes": object{"ticket": object{"type": "http", "scheme": "basic"}, "token": object{"type": "http", "scheme": "bearer"}},
 	"requestBodies": object{"Arguments": content("A list of arguments, or arguments with options.", object{"oneOf": []any{
@@ -45,7 +46,8 @@ var components = object{
 		"description": "Answers with text/event-stream: an event of the type progress for each progressive result, and then one of the " +
 			"type result or error. Their data is a result or an error in JSON.",
 	}},
-	// An answer has one media type. With a second one, generated clients would type each result as a possible string.
+	// Responses list only JSON. If they also listed text/event-stream, generated clients would type each result as a
+	// possible string.
 	"responses": object{
 		"Result": content("The result.", object{"type": "object", "properties": object{
 			"args": list, "kwargs": object{"type": "object"},

@@ -11,19 +11,20 @@ import (
 )
 
 const (
-	// writeChunk is how much of an answer is written at once, so that a client's progress is visible.
+	// writeChunk is the size of the largest write of a response. Writing in chunks shows whether a client is still reading.
 	writeChunk = 64 << 10
-	// stallTime is how long a client may take for a chunk before it counts as not reading.
+	// stallTime is how long the write of one chunk may block before the client is considered stalled.
 	stallTime = 250 * time.Millisecond
-	// interruptGrace lets a write to a client that reads finish, so that its stream ends in order.
+	// interruptGrace is the time that an interrupted write gets to finish, so that the stream of a client that still reads
+	// ends cleanly.
 	interruptGrace = 20 * time.Millisecond
 )
 
-// output writes an answer. Other goroutines can watch and interrupt it.
+// output writes an HTTP response. Other goroutines can check whether a write is stalled, and interrupt it.
 type output struct {
 	w http.ResponseWriter
 	r *transport.Request
-	// torn is set while only a part of a text is written. Only the request's goroutine uses it.
+	// partial is true while only a part of a text has been written. Only the request's goroutine uses it.
 	torn bool
 
 	mu    sync.Mutex
@@ -71,7 +72,7 @@ func (o *output) stalled() bool {
 	return !o.since.IsZero() && time.Since(o.since) >= stallTime
 }
 
-// interrupt ends a write that is blocked. Cancel its context first.
+// interrupt ends a blocked write, by setting a short deadline. Cancel the write's context first.
 func (o *output) interrupt() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

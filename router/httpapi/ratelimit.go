@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// rateLimit limits the requests of each principal. Requests have no connection of their own whose reading could
-// be slowed down, so those beyond the limit are refused.
+// rateLimit limits the rate of each principal's HTTP requests. It refuses requests beyond the limit, because a request has
+// no connection of its own whose reads could be throttled.
 type rateLimit struct {
 	rate, burst int
 	exempt      func(*session.Session) bool // may be nil
@@ -24,23 +24,24 @@ type rateLimit struct {
 	swept   time.Time
 }
 
-// sender is a principal, or all anonymous clients of an address.
+// sender is the key of a rate limiter: a principal, or all anonymous clients with the same address.
 type sender struct {
 	realm, authID string
 	address       netip.Prefix
 }
 
-// sweepEvery is how often senders are forgotten that have used nothing of their limit.
+// sweepEvery is how often the rate limiters with a full token bucket are deleted.
 const sweepEvery = 10 * time.Second
 
 func newRateLimit(perSecond, burst int, exempt func(*session.Session) bool) *rateLimit {
 	return &rateLimit{rate: perSecond, burst: max(burst, perSecond), exempt: exempt, senders: map[sender]*rate.Limiter{}}
 }
 
-// limitedByAddress reports whether a request counts for its address instead of its principal.
+// limitedByAddress reports whether a request is rate-limited by its client's address instead of its principal.
 func limitedByAddress(s *session.Session) bool { return s.Identity.Method == auth.Anonymous }
 
-// take counts a request. It returns how long the client should wait when there were too many.
+// take charges one request to the sender's rate limit. It returns 0 if the request is allowed, and otherwise how long the
+// client should wait.
 func (r *rateLimit) take(s *session.Session, peer net.Addr) time.Duration {
 	if r.rate <= 0 || r.exempt != nil && r.exempt(s) {
 		return 0

@@ -18,30 +18,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// request is one HTTP request.
+// request holds the state of one request to the HTTP API while it is served.
 type request struct {
 	server    *Server
 	realm     *Realm
 	w         http.ResponseWriter
 	r         *transport.Request
-	uri       string // in the path; empty in the form of Crossbar.io, which has it in the body
+	uri       string // from the path; empty in Crossbar.io's format, where the URI is in the body
 	operation *operation
 
 	exchange   *exchange
 	stream     *stream        // nil unless the request is for events
-	subscriber *broker.Client // likewise
-	caller     *dealer.Client // nil unless the request waits for the only answer to a call
+	subscriber *broker.Client // nil unless the request is for events
+	caller     *dealer.Client // nil unless the request is a call that is not streamed
 	results    *resultStream  // nil unless the request is a streamed call
 	session    *session.Session
-	// lasting is set for a stream or a batch, which ends where a session would: when it is killed or its token expires.
+	// longLived is true for a stream or a batch of CloudEvents. Like a WAMP session, such a request ends when it is killed
+	// or its token expires.
 	lasting bool
 
-	// ctx ends when the client leaves, or with the cause that end was given.
+	// ctx is canceled when the client disconnects, or by request.end with a cause.
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
 	output   output
 	unread   account
-	releases []func() // of the body
+	releases []func() // free the memory of the request body
 }
 
 func (q *request) serve() {
@@ -140,10 +141,10 @@ func (q *request) close() {
 	q.cancel(nil)
 }
 
-// read authenticates the request and returns its content, or nil when it has answered.
+// read authenticates the request, and returns its parsed body. It returns nil after writing an error response.
 func (q *request) read(c *Credentials) *input {
 	signed := c.proves != nil
-	if !signed && !q.admit(c) { // before a large body is read
+	if !signed && !q.admit(c) { // authenticate before a large body is read
 		return nil
 	}
 	body, ok := q.readBody(signed)
@@ -176,13 +177,13 @@ func (q *request) read(c *Credentials) *input {
 	return nil
 }
 
-// unsupportedType returns why a body is not accepted. curl sends JSON as a form unless it is given
-// a type.
+// unsupportedType returns the reason why contentType is refused, or "" if it is accepted. The content type of forms is
+// accepted, because curl labels JSON with it by default.
 func unsupportedType(contentType string) string {
 	if contentType == "" {
 		return ""
 	}
-	kind, parameters, _ := mime.ParseMediaType(contentType) // it returns the type of "application/json; utf-8" too
+	kind, parameters, _ := mime.ParseMediaType(contentType) // despite its error, it returns the type of "application/json; utf-8"
 	charset := strings.ToLower(parameters["charset"])
 	switch {
 	case kind != "application/json" && kind != "application/cloudevents+json" && kind != "application/x-www-form-urlencoded":
@@ -193,7 +194,7 @@ func unsupportedType(contentType string) string {
 	return ""
 }
 
-// admit authenticates the request and applies the rate limit. It returns false when it has answered.
+// admit authenticates the request and applies the rate limit. It returns false after writing an error response.
 func (q *request) admit(c *Credentials) bool {
 	ctx, cancel := context.WithTimeout(q.r.Context(), q.server.cfg.Sessions.HandshakeTimeout)
 	defer cancel()
@@ -214,14 +215,14 @@ func (q *request) admit(c *Credentials) bool {
 		q.subscriber = q.realm.Broker.Join(q.session)
 	}
 	q.realm.admitted.add(q)
-	if q.realm.Access.Load() != rules || !rules.HTTP() { // Recheck may have missed it
+	if q.realm.Access.Load() != rules || !rules.HTTP() { // a concurrent Realm.Recheck may have missed this request
 		q.recheck()
 	}
 	return true
 }
 
-// wait returns the answer to the request. It returns nil when the client has left, or after it has answered
-// because the router stops or ends the request.
+// wait waits for the dealer's or broker's answer to the request. It returns nil if the client has disconnected. It also
+// returns nil, after writing an error response, if the router stops or cancels the request.
 func (q *request) wait() *answer {
 	q.exchange.via.Flush()
 	select {
@@ -238,8 +239,9 @@ func (q *request) wait() *answer {
 	}
 }
 
-// answerAfterClose is wait for a client that has closed its connection. If it has closed only its own half, it still reads,
-// and net/http sends it an empty 200 by default. That suits a publication, which goes on, but not a call, which is canceled.
+// answerAfterClose returns the answer that has already arrived for a client that has closed its connection, or nil. After a
+// half-close the client still reads, and net/http sends it an empty 200 by default. That is right for a publication, which
+// still takes effect. A call is canceled, so it gets an error response.
 func (q *request) answerAfterClose() *answer {
 	select {
 	case a := <-q.exchange.answers:
@@ -252,7 +254,8 @@ func (q *request) answerAfterClose() *answer {
 	return nil
 }
 
-// lastAnswer is wait at the end of a drain. A call that still waits for a callee is refused as not executed.
+// answerAtStop returns the answer that has arrived when the drain times out, or writes a 503 response and returns nil. A
+// call that still waits for a callee is refused as not executed.
 func (q *request) lastAnswer() *answer {
 	if q.caller != nil {
 		q.caller.RefuseWaitingCalls(stoppingText)
@@ -264,14 +267,14 @@ func (q *request) lastAnswer() *answer {
 			return a
 		}
 		q.retryAfter(time.Second)
-		q.answer(http.StatusServiceUnavailable, errorParts(a.error, a.payload)...) // also in the form of Crossbar.io
+		q.answer(http.StatusServiceUnavailable, errorParts(a.error, a.payload)...) // 503 even for a request in Crossbar.io's format
 	default:
 		q.refuse(http.StatusServiceUnavailable, wamp.ErrCanceled, errStopped.Error())
 	}
 	return nil
 }
 
-// withTrace adds the context of the client's trace to the options, which callees and subscribers get (W3C Trace Context).
+// withTrace returns options with the W3C Trace Context headers of h added, so that callees and subscribers receive them.
 func withTrace(options wamp.Dict, h http.Header) wamp.Dict {
 	if h.Get("Traceparent") == "" {
 		return options
@@ -289,7 +292,7 @@ func withTrace(options wamp.Dict, h http.Header) wamp.Dict {
 	return w.Dict()
 }
 
-// withTrue returns the options with one of them set to true.
+// withTrue returns a copy of options in which the option name is true.
 func withTrue(options wamp.Dict, name string) wamp.Dict {
 	w := wamp.StartDict(wamp.JSON, nil)
 	for key, value := range options.All() {
@@ -301,13 +304,13 @@ func withTrue(options wamp.Dict, name string) wamp.Dict {
 	return w.Dict()
 }
 
-// startCall passes the call to the dealer, and releases the body.
+// startCall passes the call to the dealer, and frees the memory of the request body.
 func (q *request) startCall(in *input) *dealer.Client {
 	caller := q.realm.Dealer.Join(q.session)
 	m := &wamp.Message{Type: wamp.Call, Request: 1, URI: in.uri, Dict: withTrace(in.options, q.r.Header), Payload: in.payload}
 	q.session.Handling(m)
 	caller.Call(m)
-	// The dealer has copied what it needs, and the answer may take long.
+	// Drop all references to the body: the dealer has made its own copies, and the answer may take long.
 	*in, *m = input{}, wamp.Message{}
 	q.session.Handling(m)
 	caller.Forget()
@@ -364,7 +367,8 @@ func (q *request) publish(in *input) {
 	}
 }
 
-// publishOne returns the acknowledgement of a publication, or nil when it has answered with an error.
+// publishOne publishes one event, and returns the broker's acknowledgement. It returns nil after writing an error response,
+// or if the client has disconnected.
 func (q *request) publishOne(in *input) *answer {
 	options := withTrue(in.options, "acknowledge")
 	m := &wamp.Message{Type: wamp.Publish, Request: 1, URI: in.uri, Dict: withTrace(options, q.r.Header), Payload: in.payload}

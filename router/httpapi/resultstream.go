@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The beginnings of the events of a streamed call, and the end of each.
+// The prefixes of the server-sent events of a streamed call, and their common terminator.
 const (
 	progressEvent = "event: progress\ndata: "
 	resultEvent   = "event: result\ndata: "
@@ -16,17 +16,18 @@ const (
 	endOfEvent    = "\n\n"
 )
 
-// maxBlock is the largest block that several events share. A client that keeps up has two blocks, one that is written and
-// one that is filled, and so never competes for memory.
+// maxBlock is the size of the largest buffer that several progressive results share. A client that keeps up needs two
+// buffers: one being written and one being filled. Together they fit in budget.Small, which is never refused.
 const maxBlock = budget.Small / 2
 
-// resultStream is the connection of a streamed call. It implements session.Conn. Progressive results wait in the stream, in
-// blocks of whole events, so that a small one costs neither an allocation nor a write. The exchange keeps the last answer.
+// resultStream implements session.Conn for a streamed call. It queues progressive results in blocks of whole server-sent
+// events, so that a small result needs no allocation or write of its own. The embedded exchange stores the final result or
+// error.
 type resultStream struct {
 	*stream
-	// farBehind is how many bytes may wait before the callee is slowed down, as for a WAMP client.
+	// farBehind is how many bytes may be queued before the callee is slowed down, as for a WAMP caller.
 	farBehind int
-	// lastBlock is the length of the block that was taken last, which predicts that of the next. Guarded by mu.
+	// lastBlock is the length of the block that takeBlock returned last. It is used to size the next block. Guarded by mu.
 	lastBlock int
 }
 
@@ -70,7 +71,8 @@ func (s *resultStream) FarBehind() bool {
 	return s.bytes > s.soft && (s.bytes > s.farBehind || s.unread.of.scarce())
 }
 
-// takeBlock returns the oldest block, or nil. The others keep counting as unread, so the dealer sees a slow client advance.
+// takeBlock dequeues the oldest block of progressive results, or returns nil. Taking one block at a time lowers the number
+// of unread bytes gradually, so the dealer sees that a slow client makes progress.
 func (s *resultStream) takeBlock() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +99,7 @@ func eventSize(head string, data [][]byte) int {
 	return size
 }
 
-// appendEvent appends an event whose data is a JSON text in parts.
+// appendEvent appends a server-sent event to b. head is the event's prefix, and data holds the parts of its JSON text.
 func appendEvent(b []byte, head string, data [][]byte) []byte {
 	b = append(b, head...)
 	start := len(b)

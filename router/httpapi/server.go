@@ -34,7 +34,7 @@ type Realm struct {
 	uploadsOnce sync.Once
 }
 
-// Open returns the number of calls without an answer.
+// Open returns the number of the realm's HTTP calls that are still in progress.
 func (r *Realm) Open() int { return int(r.open.Load()) }
 
 // Config configures a Server.
@@ -43,12 +43,12 @@ type Config struct {
 	Realm func(name string) *Realm
 	// Admit authenticates a request and opens its session with [session.Session.Admitted].
 	Admit func(ctx context.Context, s *session.Session, in *Realm, c *Credentials) *session.Refusal
-	// Sessions is the configuration of all sessions.
+	// Sessions configures the session that is created for each request.
 	Sessions session.Config
 	// Rate is how many requests a second a principal may send, and Burst how many at once. Rate 0 is no
 	// limit.
 	Rate, Burst int
-	// RateExempt reports whether Rate does not apply to an admitted request. Nil is false.
+	// RateExempt reports whether an authenticated request is exempt from Rate. If it is nil, no request is.
 	RateExempt func(*session.Session) bool
 	// Close removes the subscriptions of a session from the cluster.
 	Close func(session wamp.ID)
@@ -58,11 +58,12 @@ type Config struct {
 	Backlog, MaxBacklog int
 	// MaxBody is the size of the largest body that the transport accepts.
 	MaxBody int
-	// Stopping reports whether clients are to send their next request elsewhere.
+	// Stopping reports whether the router is stopping, so that clients should send their next request to another router.
 	Stopping func() bool
-	// Minority reports whether the router lacks the majority that its partition policy requires. Nil is false.
+	// Minority reports whether the router lacks the majority that its partition policy requires. A nil function means false.
 	Minority func() bool
-	// Mixed reports whether the cluster has older routers, which refuse an event id with a position. Nil is false.
+	// Mixed reports whether the cluster contains older routers, which refuse a Last-Event-ID that includes a history
+	// position. A nil function means false.
 	Mixed func() bool
 }
 
@@ -73,11 +74,11 @@ type Server struct {
 	uploads   uploads
 	unread    unread
 	open      atomic.Int64
-	// leave is closed when event streams end, since their clients connect again, and stop when all open
-	// requests must end.
+	// endStreams is closed at the start of Drain, to end the event streams, whose clients reconnect. stop is closed when the
+	// drain times out, to end all open requests.
 	leave, stop         chan struct{}
 	leaveOnce, stopOnce sync.Once
-	// refusing ends when no further streamed call may begin.
+	// refusing is canceled when the server begins to refuse new streamed calls.
 	refusing      context.Context
 	beginRefusing context.CancelFunc
 
@@ -99,7 +100,7 @@ func (s *Server) Answered() (results, failures uint64) { return s.results.Load()
 
 const (
 	drainCheck = 5 * time.Millisecond
-	// stopWait is how long Drain waits until the remaining requests are answered with an error.
+	// stopWait is how long a Drain that has timed out waits for the remaining requests to write their error responses.
 	stopWait = time.Second
 )
 
@@ -130,7 +131,7 @@ func (s *Server) awaitNone(ctx context.Context) bool {
 	return true
 }
 
-// operations are what the second part of a path selects.
+// operations maps the second segment of a request's path to its operation.
 var operations = map[string]*operation{
 	"call":    {methods: "POST, PUT, OPTIONS", action: auth.Call, field: "procedure", run: (*request).call},
 	"publish": {methods: "POST, PUT, OPTIONS", action: auth.Publish, field: "topic", run: (*request).publish},
@@ -139,14 +140,14 @@ var operations = map[string]*operation{
 	"openapi.json": {methods: "GET, OPTIONS", run: (*request).openAPI},
 }
 
-// operation is what a request can ask for.
+// operation describes one endpoint of the HTTP API, such as call or publish.
 type operation struct {
 	methods string
 	action  auth.Action
-	// field is the field of the body that has the URI when the path does not. It is empty for operations
-	// without a body.
+	// field is the name of the body's field that holds the URI if the path does not. It is empty for operations without a
+	// body.
 	field  string
-	stream bool // the session gets events
+	stream bool // true if the response is a stream of events
 	run    func(*request, *input)
 }
 

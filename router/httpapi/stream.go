@@ -14,22 +14,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// stream is the connection of a session that gets events. It implements session.Conn. Events wait as text
-// until the client has read the earlier ones.
+// stream implements session.Conn for an HTTP event stream. It formats events as server-sent events, and queues them until
+// the request's goroutine writes them.
 type stream struct {
 	*exchange
-	topic      string // of events that name none, since they match exactly
+	topic      string // the subscribed topic, for events whose details omit it (exact match)
 	endRequest func(cause error)
 	soft, hard int
-	mixed      func() bool   // see Config
-	position   string        // the last one; the broker sends one event at a time
-	ready      chan struct{} // signals that events wait, or that the stream has ended
+	mixed      func() bool // Config.Mixed
+	// position is the latest position in the event history. It needs no lock, because the broker sends one event at a time.
+	position string
+	ready    chan struct{} // signals that events are queued, or that the stream has ended
 
 	mu      sync.Mutex
 	waiting [][]byte
-	bytes   int           // of their texts
-	ended   bool          // too many waited, or the client has left
-	room    chan struct{} // closed when there is room again; nil when nothing waits for that
+	bytes   int           // the total length of the texts in waiting
+	ended   bool          // true after an overflow, or after the client has disconnected
+	room    chan struct{} // closed when the queue has room again; nil unless WaitRoom waits
 }
 
 func newStream(x *exchange, topic string, cfg *Config, end func(error)) *stream {
@@ -54,7 +55,8 @@ func (s *stream) Send(m *wamp.Message) error {
 	return s.push(text)
 }
 
-// push adds text to what waits, or ends the request if that would be too much. Called with mu held.
+// push appends text to the queue. If that would exceed the hard limit or the memory budget, it ends the request instead.
+// Called with mu held.
 func (s *stream) push(text []byte) error {
 	if s.bytes > 0 && s.bytes+len(text) > s.hard || !s.unread.take(cap(text)) {
 		s.endRequest(transport.ErrOverflow)
@@ -67,7 +69,8 @@ func (s *stream) push(text []byte) error {
 	return nil
 }
 
-// format returns an event or a notice as text.
+// format returns m as a server-sent event. m is a published event, or the broker's notice of the starting position or of a
+// gap in the history.
 func (s *stream) format(m *wamp.Message) (text []byte) {
 	if at, ok := m.Dict.Str(cursor.Key); ok {
 		s.position = strings.Clone(at)
@@ -144,8 +147,8 @@ func (s *stream) signal() {
 	}
 }
 
-// take returns the events that wait, or false when the stream has ended. Their memory counts until
-// they are written.
+// take dequeues all events. ok is false if the stream has ended. The events stay charged to the memory budget until they are
+// written.
 func (s *stream) take() (events [][]byte, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -154,13 +157,13 @@ func (s *stream) take() (events [][]byte, ok bool) {
 	return events, ok
 }
 
-// drop forgets what waits. Called with mu held.
+// drop empties the queue of events. Called with mu held.
 func (s *stream) drop() {
 	s.waiting, s.bytes = nil, 0
 	s.signalRoom()
 }
 
-// signalRoom ends the calls of WaitRoom. Called with mu held.
+// signalRoom wakes the goroutines that are blocked in WaitRoom. Called with mu held.
 func (s *stream) signalRoom() {
 	if s.room != nil {
 		close(s.room)
@@ -168,7 +171,7 @@ func (s *stream) signalRoom() {
 	}
 }
 
-// end ends the stream. Called with mu held.
+// end marks the stream as ended, discards its queue, and wakes the request's goroutine. Called with mu held.
 func (s *stream) end() {
 	s.ended = true
 	s.drop()

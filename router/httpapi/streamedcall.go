@@ -14,34 +14,35 @@ import (
 )
 
 // A streamed call is answered with server-sent events: one for each progressive result, and then one for the result or the
-// error. The response begins with the first result, so that an earlier error has its usual status. If the last event
-// cannot be written, the connection breaks, so that no client takes a part of a stream for the whole.
+// error. The response begins only with the first result, so that an earlier error gets its usual HTTP status. If the last
+// event cannot be written, the connection is broken, so that no client mistakes a truncated stream for a complete one.
 //
-// A stopping router lets the calls finish that a callee has. It refuses the others as not executed, since its deadline
-// might cut them.
+// A stopping router lets a streamed call finish if it has reached a callee. It refuses all other streamed calls as not
+// executed, since the drain's deadline might cut them off.
 
 const (
 	// streamParameter is the query parameter that asks for a streamed call.
 	streamParameter = "stream"
-	// statusWait is how long a response waits for the first result. Then it begins anyway, because HAProxy's stock
-	// configuration gives up after 50 s of silence, and nginx after 60 s. The error of a timeout of 45 s still has its status.
+	// statusWait is how long the HTTP status of a streamed call is held back for the first result. Then the response begins
+	// anyway, because HAProxy's stock configuration gives up after 50 s of silence, and nginx after 60 s. A call that times
+	// out after 45 s still gets its error status.
 	statusWait = 46 * time.Second
-	// stoppingCheck is how often a stopping router checks whether a streamed call is to end. One check is not enough:
-	// a call can return to its queue, and duringHandover spares young streams.
+	// stoppingCheck is how often a stopping router checks whether a streamed call must end. One check is not enough: a call
+	// can return to its queue, and the setting duringHandover does not end streams that have only just begun.
 	stoppingCheck = 250 * time.Millisecond
 
 	stoppingText = "the call was not executed because the router stops: repeat it"
 )
 
-// RefuseStreamedCalls refuses the streamed calls that no callee has yet, now and later, and ends those whose
-// duringHandover is End. Drain implies it.
+// RefuseStreamedCalls makes the server refuse, from now on, all streamed calls that have not reached a callee. It also ends
+// the streamed calls of procedures whose duringHandover is End. Drain calls it.
 func (s *Server) RefuseStreamedCalls() { s.beginRefusing() }
 
 // asksForStream reports whether the request is a streamed call.
 func (q *request) asksForStream() bool { return q.streamValue() == "true" }
 
-// streamValue returns the values of a call's streamParameter, or "false" if there is none. Other values than true and false
-// are logged and not refused, since a program may use that name for a purpose of its own.
+// streamValue returns the values of a call's query parameter "stream", joined by commas, or "false" if it is absent. Values
+// other than true and false are logged and not refused, since a program may use that name for a purpose of its own.
 func (q *request) streamValue() string {
 	if q.operation.action == auth.Call && q.r.URL.RawQuery != "" {
 		if values, given := q.r.URL.Query()[streamParameter]; given {
@@ -54,7 +55,7 @@ func (q *request) streamValue() string {
 // streamCall makes a streamed call, and reports whether it ended in a result.
 func (q *request) streamCall(in *input) bool {
 	if q.server.refusing.Err() != nil {
-		payload, _ := q.session.Convert(refusals.Payload(wamp.ErrUnavailable, stoppingText)) // JSON can hold it
+		payload, _ := q.session.Convert(refusals.Payload(wamp.ErrUnavailable, stoppingText)) // this payload always converts to JSON
 		q.fail(&answer{error: wamp.ErrUnavailable, payload: payload})
 		return false
 	}
@@ -79,8 +80,8 @@ type streamedCall struct {
 	began  bool // the status 200 is written
 }
 
-// forward sends progressive results until the call ends, and returns its last answer. It returns nil if the request ends
-// before.
+// forward sends progressive results until the call ends, and returns the final result or error. It returns nil if the
+// request ends first.
 func (c *streamedCall) forward() *answer {
 	for {
 		select {
@@ -101,8 +102,8 @@ func (c *streamedCall) forward() *answer {
 	}
 }
 
-// followDrain applies the rules of a stopping router until the request ends. It has its own goroutine, since a slow client
-// keeps that of the request writing.
+// followDrain runs while the router stops. It refuses the call if it waits for a callee, and ends it if duringHandover says
+// so or the drain times out. It has its own goroutine, since a slow client can block the request's goroutine in a write.
 func (c *streamedCall) followDrain() {
 	check := time.NewTicker(stoppingCheck)
 	defer check.Stop()
@@ -128,7 +129,7 @@ func (c *streamedCall) begin() {
 	}
 }
 
-// sendProgress writes the progressive results that wait, and reports whether the request goes on.
+// sendProgress writes the queued progressive results. It returns false if a write fails or the request was canceled.
 func (c *streamedCall) sendProgress() bool {
 	for block := c.results.takeBlock(); block != nil; block = c.results.takeBlock() {
 		c.begin()
@@ -140,7 +141,7 @@ func (c *streamedCall) sendProgress() bool {
 	return c.ctx.Err() == nil
 }
 
-// sendLast writes the result or the error, and reports whether it did.
+// sendLast writes the final result or error, and reports whether the write succeeded.
 func (c *streamedCall) sendLast(a *answer) bool {
 	if a.error != "" && !c.began {
 		c.fail(a)
@@ -148,7 +149,7 @@ func (c *streamedCall) sendLast(a *answer) bool {
 	}
 	c.begin()
 	event := lastEvent(a)
-	a.payload = wamp.Payload{} // its memory is counted once
+	a.payload = wamp.Payload{} // event is a copy, and the memory budget covers only one
 	if !c.write(event) {
 		return false
 	}
@@ -176,7 +177,7 @@ func (c *streamedCall) abort() {
 	}
 }
 
-// lastEvent returns the event of a result or an error.
+// lastEvent returns the server-sent event for a call's final result or error.
 func lastEvent(a *answer) []byte {
 	if a.error != "" {
 		return appendEvent(nil, errorEvent, errorParts(a.error, a.payload))

@@ -9,32 +9,33 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
-// errNoMemory is why a request ends whose answer or events do not fit in the router's memory.
+// errNoMemory is the cause with which a request is canceled if its answer or events do not fit in the router's memory
+// budget.
 var errNoMemory = errors.New("the router has no memory left for the answer (limits.memory)")
 
-// unread counts the results and events that HTTP clients have yet to read. They may take three eighths
-// of the router's memory, and one eighth while that is used up. Beyond it clients are dropped, so that
-// those that read are still served. A small amount may always wait for each.
+// unread tracks the bytes of results and events that HTTP clients have yet to read. They may use three eighths of the
+// router's memory budget, or one eighth while the budget is exhausted. Beyond that, requests are dropped, so that clients
+// that do read are still served. Each request may always hold budget.Small bytes.
 type unread struct {
 	memory *budget.Budget
 
 	mu    sync.Mutex
 	bytes int64
-	large map[*account]struct{} // those that hold more than budget.Small
+	large map[*account]struct{} // the accounts that hold more than budget.Small
 }
 
-// account is the part of one request.
+// account tracks the bytes that the client of one HTTP request has yet to read.
 type account struct {
 	of      *unread
 	stalled func() bool
 	drop    func(cause error) // must not block
 
-	// Guarded by of.mu.
+	// Guarded by pool.mu.
 	bytes  int
 	closed bool
 }
 
-// take counts n bytes. When they do not fit, it drops the request and returns false.
+// take charges n bytes to the account. If they do not fit in memory, it drops the request and returns false.
 func (a *account) take(n int) bool {
 	u := a.of
 	u.mu.Lock()
@@ -60,7 +61,8 @@ func (u *unread) fits(n int) bool {
 	return limit == 0 || len(u.large) == 0 || after <= limit/8 || after <= limit/8*3 && u.memory.Used()+int64(n) <= limit
 }
 
-// scarce reports whether more waits than is sure to fit, or half of the router's memory is in use.
+// underMemoryPressure reports whether the unread bytes exceed their guaranteed eighth of the memory budget, or more than
+// half of that budget is in use.
 func (u *unread) scarce() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -68,8 +70,8 @@ func (u *unread) scarce() bool {
 	return limit > 0 && (u.bytes > limit/8 || u.memory.Used() > limit/2)
 }
 
-// makeRoom drops clients that do not read or that hold twice as much as the taker would, the largest
-// first. It reports whether n bytes fit then.
+// makeRoom drops other requests, the largest first, until n more bytes fit, and reports whether they do. It drops only
+// requests that are stalled, or that hold at least twice as much as taker would.
 func (u *unread) makeRoom(taker *account, n int) bool {
 	var slow []*account
 	for a := range u.large {
@@ -86,7 +88,7 @@ func (u *unread) makeRoom(taker *account, n int) bool {
 	return false
 }
 
-// give returns bytes that were written.
+// give returns n bytes to the memory budget, after they were written to the client.
 func (a *account) give(n int) {
 	a.of.mu.Lock()
 	defer a.of.mu.Unlock()
@@ -95,7 +97,7 @@ func (a *account) give(n int) {
 	}
 }
 
-// close returns all bytes. Later calls of take fail.
+// close returns all bytes of the account to the memory budget. Later calls of take fail.
 func (a *account) close() {
 	a.of.mu.Lock()
 	defer a.of.mu.Unlock()
@@ -103,7 +105,7 @@ func (a *account) close() {
 	a.release(a.bytes)
 }
 
-// evict closes the account and drops its request. Called with of.mu held, like release.
+// evict closes the account and drops its request. Called with pool.mu held, like release.
 func (a *account) evict() {
 	a.closed = true
 	a.release(a.bytes)

@@ -13,17 +13,17 @@ import (
 // uploads limits how much of the router's memory large request bodies can take. A body reserves its whole
 // size here before it is read, so bodies never wait for each other when they are half read.
 type uploads struct {
-	verified *budget.Budget // of authenticated senders, including anonymous ones
-	signed   *budget.Budget // of senders that are unknown until the body is complete
+	verified *budget.Budget // for bodies from admitted senders, including anonymous ones
+	signed   *budget.Budget // for signed bodies, whose sender is verified only after the read
 }
 
-// newUploads returns the limits for all realms together.
+// newUploads returns the budgets for the request bodies of all realms together. memory is the router's memory limit.
 func newUploads(memory int64) uploads {
 	all := budget.New(memory/8*3, nil)
 	return uploads{verified: all, signed: budget.New(memory/4, all)}
 }
 
-// part returns the limits of one realm.
+// forRealm returns new budgets for one realm, which may use only a fraction of u.
 func (u uploads) part() uploads {
 	return uploads{verified: budget.New(u.verified.Limit()/2, u.verified), signed: budget.New(u.signed.Limit()/4, u.signed)}
 }
@@ -47,7 +47,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// readBody returns the body, which is valid until releaseBody. It returns false when it has answered.
+// readBody returns the request body, which is valid until releaseBody. It returns false after writing an error response.
 func (q *request) readBody(signed bool) ([]byte, bool) {
 	if original := q.r.Body; q.r.ContentLength < 0 || q.r.ContentLength > budget.Small {
 		q.r.Body = &upload{ReadCloser: original, reserve: func() error { return q.reserveBody(signed) }}
@@ -71,7 +71,7 @@ func (q *request) reserveBody(signed bool) error {
 	}
 	size := q.server.cfg.MaxBody
 	if length := q.r.ContentLength; length > 0 {
-		size = min(size, 1<<bits.Len64(uint64(length))) // the buffer doubles
+		size = min(size, 1<<bits.Len64(uint64(length))) // the read buffer grows in powers of two
 	}
 	ctx, cancel := context.WithTimeout(q.ctx, q.server.cfg.Sessions.HandshakeTimeout)
 	defer cancel()
@@ -82,7 +82,7 @@ func (q *request) reserveBody(signed bool) error {
 	return nil
 }
 
-// releaseBody returns the memory of the body. Nothing may refer to it afterwards.
+// releaseBody frees the memory of the request body. Nothing may refer to the body afterwards.
 func (q *request) releaseBody() {
 	for _, release := range q.releases {
 		release()

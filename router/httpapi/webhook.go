@@ -19,11 +19,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// webhookParameter is the query parameter that makes the body of a request the payload of a webhook. Its value is
-// the authid of the principal whose secret proves the sender. Without a value the usual credentials do.
+// webhookParameter is the query parameter that marks a request as a webhook, whose whole body is the payload. Its value is
+// the authid of the principal whose secret verifies the signature. If the value is empty, the request is authenticated like
+// any other.
 const webhookParameter = "webhook"
 
-// webhookProofs are the headers with which senders of webhooks prove themselves. All but GitLab sign the body.
+// webhookProofs lists the headers with which senders of webhooks authenticate, each with its parser. GitLab sends a plain
+// token; the others sign the body.
 var webhookProofs = []struct {
 	header string
 	scheme v1alpha1.SignatureScheme
@@ -36,9 +38,9 @@ var webhookProofs = []struct {
 }
 
 var (
-	// credentialHeaders are never passed on with a webhook.
+	// credentialHeaders are the headers of a webhook that are never passed on to subscribers or callees.
 	credentialHeaders = []string{"Authorization", "Proxy-Authorization", "Cookie"}
-	// secretHeaders are those and the proofs of senders.
+	// secretHeaders are credentialHeaders plus the headers that carry a webhook's signature or token.
 	secretHeaders = append([]string{"X-Gitlab-Token", "X-Hub-Signature", "X-Hub-Signature-256", "Stripe-Signature", "Webhook-Signature"}, credentialHeaders...)
 )
 
@@ -52,7 +54,7 @@ func webhookOf(r *http.Request, authID string, now time.Time) (c *Credentials, w
 		c = &Credentials{Method: auth.WampCRA, AuthID: authID, scheme: p.scheme}
 		c.proves, why = p.read(r, value, now)
 		if signature := r.Header.Get("Webhook-Signature"); signature != "" && p.scheme != v1alpha1.SchemeStandardWebhooks {
-			c.alsoStandard, _ = standardProof(r, signature, now) // if it is malformed, the first proof decides
+			c.alsoStandard, _ = standardProof(r, signature, now) // if this signature is malformed, only c.proves is tried
 		}
 		return c, why
 	}
@@ -71,7 +73,8 @@ func sum(secret []byte, parts ...[]byte) []byte {
 	return h.Sum(nil)
 }
 
-// gitHubProof follows GitHub's "Validating webhook deliveries".
+// gitHubProof returns a verifier for the header X-Hub-Signature-256, or the reason why value is malformed. It follows
+// GitHub's "Validating webhook deliveries".
 func gitHubProof(_ *http.Request, value string, _ time.Time) (proof, string) {
 	signature, err := hex.DecodeString(strings.TrimPrefix(value, "sha256="))
 	if err != nil {
@@ -80,7 +83,7 @@ func gitHubProof(_ *http.Request, value string, _ time.Time) (proof, string) {
 	return func(secret, body []byte) bool { return hmac.Equal(signature, sum(secret, body)) }, ""
 }
 
-// gitLabProof compares the secret token of a GitLab webhook.
+// gitLabProof returns a verifier that compares value, the token of a GitLab webhook, with the secret in constant time.
 func gitLabProof(_ *http.Request, value string, _ time.Time) (proof, string) {
 	given := sha256.Sum256([]byte(value))
 	return func(secret, _ []byte) bool {
@@ -89,7 +92,8 @@ func gitLabProof(_ *http.Request, value string, _ time.Time) (proof, string) {
 	}, ""
 }
 
-// stripeProof reads t=TIME,v1=SIGNATURE, with a signature for each valid secret.
+// stripeProof returns a verifier for the header Stripe-Signature, or the reason why value is invalid. The header is
+// t=TIME,v1=SIGNATURE, with one v1 for each of Stripe's currently valid secrets.
 func stripeProof(_ *http.Request, value string, now time.Time) (proof, string) {
 	var stamp string
 	var signatures [][]byte
@@ -113,7 +117,8 @@ func stripeProof(_ *http.Request, value string, now time.Time) (proof, string) {
 	}, ""
 }
 
-// standardProof follows the specification of Standard Webhooks. Its secrets are in base64, behind whsec_.
+// standardProof returns a verifier for a Standard Webhooks signature, or the reason why the timestamp is invalid. The
+// secrets of that specification are in base64, with the prefix whsec_.
 func standardProof(r *http.Request, value string, now time.Time) (proof, string) {
 	id, stamp := r.Header.Get("Webhook-Id"), r.Header.Get("Webhook-Timestamp")
 	if why := checkStamp("Webhook-Timestamp", stamp, now); why != "" {
@@ -124,7 +129,8 @@ func standardProof(r *http.Request, value string, now time.Time) (proof, string)
 	}, ""
 }
 
-// checkStamp returns why a time in seconds since 1970 is not accepted.
+// checkTimestamp returns the reason why stamp, a time in seconds since 1970, is malformed or too far from now. It returns ""
+// if stamp is acceptable.
 func checkStamp(header, stamp string, now time.Time) string {
 	seconds, err := strconv.ParseInt(stamp, 10, 64)
 	if err != nil {
@@ -136,8 +142,8 @@ func checkStamp(header, stamp string, now time.Time) string {
 	return ""
 }
 
-// webhook returns the input for the payload of a webhook: it is the only argument, and the keyword argument headers
-// has the headers of the request.
+// webhook builds the call or publication for a webhook. body becomes the only argument, and the request's headers become the
+// keyword argument "headers".
 func (q *request) webhook(body []byte) (*input, error) {
 	if q.crossbarWebhook() {
 		return q.textWebhook(body)
@@ -172,7 +178,7 @@ func (q *request) webhookKeywords() map[string]any {
 		withheld = credentialHeaders
 	}
 	for name, values := range q.r.Header {
-		// Proxies copy the query into headers such as X-Original-URI.
+		// Also withhold headers that contain the access token: proxies copy the query into headers such as X-Original-URI.
 		if value := strings.Join(values, ", "); !slices.Contains(withheld, name) && !strings.Contains(value, tokenParameter+"=") {
 			headers[strings.ToLower(name)] = strings.ToValidUTF8(decodeAttribute(name, value), "?")
 		}

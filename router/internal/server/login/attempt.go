@@ -15,12 +15,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// attempt is the input of one authentication, and what the Gate learns during it.
+// attempt holds the input of one authentication, and the credentials that the client presents during it.
 type attempt struct {
 	auth.Attempt
-	// ticket is the client's session cookie or its answer to a challenge, once there is one.
+	// ticket is the client's session cookie or its answer to a challenge. It is empty until the client has presented either.
 	ticket string
-	// kills is nil unless the client logs in by a session cookie. The kills after it have yet to be applied to the client.
+	// kills is nil unless the client logs in with a session cookie. It marks a position in the sequence of session kills;
+	// later kills have yet to be applied to the client.
 	kills *realms.KillMark
 }
 
@@ -45,7 +46,8 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 	if a.Extra, err = sizelimit.DecodeExtra(hello.AuthExtra); err != nil {
 		return nil, fmt.Errorf("HELLO.Details.authextra cannot be read: %w", err)
 	}
-	if a.Extra[move.AbleKey] == true { // it is meant for the router, and an authenticator may accept only strings
+	// This key is meant for the router, and an authenticator may accept only string values.
+	if a.Extra[move.AbleKey] == true {
 		delete(a.Extra, move.AbleKey)
 	}
 	a.Challenge = func(method string, extra map[string]any) (string, map[string]any, error) {
@@ -63,9 +65,9 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 	return a, nil
 }
 
-// connectionDetails returns what authenticators get about a connection: the same as the session
-// meta API, and the headers and cookies of the HTTP request with which it began. Header names are
-// in lower case, as from Crossbar.io.
+// connectionDetails returns the transport details that are passed to authenticators: the details of the session meta API,
+// plus the headers and cookies of the HTTP request that opened the connection. Header names are in lower case, as in
+// Crossbar.io.
 func connectionDetails(s *session.Session, crossbar bool) map[string]any {
 	about := s.Transport()
 	if crossbar {
@@ -73,7 +75,7 @@ func connectionDetails(s *session.Session, crossbar bool) map[string]any {
 	}
 	info := s.Info()
 	request := info.Request
-	if request == nil { // a later session of the connection has only some of the headers
+	if request == nil { // only some headers are kept for the connection's later sessions
 		request = info.Header
 	}
 	if request == nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 
-// admitAgainAfterKill calls admit. It does so once more if a cookie has admitted a client whose sessions were killed
-// meanwhile; realms/logouts.go has the reasons.
+// admitAgainAfterKill calls admit. It calls admit a second time if the client logged in with a cookie and its sessions were
+// killed during the first call, because the user may just have logged out. See realms/logouts.go.
 func (g *Gate) admitAgainAfterKill(a *attempt, realm string, admit func() (auth.Identity, error)) (auth.Identity, error) {
 	identity, err := admit()
 	if err != nil || a.kills == nil {
@@ -26,8 +26,8 @@ func (g *Gate) admitAgainAfterKill(a *attempt, realm string, admit func() (auth.
 	return identity, err
 }
 
-// applyLaterKills applies to an HTTP request the kills that arrive before its realm has recorded it, which it has when the
-// context of the admission ends.
+// applyLaterKills ends the HTTP request of s if a session kill after the mark since selects it. It checks when the context
+// admission ends. By then the realm tracks the request, so later kills reach it directly.
 func applyLaterKills(admission context.Context, s *session.Session, in *httpapi.Realm, since *realms.KillMark) {
 	context.AfterFunc(admission, func() {
 		if _, killed := since.LaterKill(in.Name, &s.Identity); killed {
@@ -36,7 +36,8 @@ func applyLaterKills(admission context.Context, s *session.Session, in *httpapi.
 	})
 }
 
-// logInvalidCookie warns once for each realm and cookie. It omits the value, which is a secret.
+// logInvalidCookie warns of a session cookie with a forbidden character, once for each realm and cookie name. It omits the
+// value, which is a secret.
 func (g *Gate) logInvalidCookie(realm, name string) {
 	const message = "ignoring a session cookie whose value has a character that RFC 6265 forbids, such as a backslash"
 	if g.invalidCookies.First(message, realm+" "+name) {

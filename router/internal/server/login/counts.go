@@ -18,14 +18,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// otherLogin replaces unknown names in metrics, so that clients cannot create new time series.
+// otherLogin is the metric label value for unknown realms and methods, so that clients cannot create new time series.
 const otherLogin = "other"
 
 // Results of an authentication.
 const (
 	loginOK     = "ok"
 	loginDenied = "denied" // the credentials, the method or the realm were not accepted
-	loginFailed = "failed" // the router could not decide, or the client disconnected or timed out
+	loginFailed = "failed" // the router could not check the credentials, or the client disconnected or timed out
 )
 
 // logins counts authentications by their result.
@@ -37,13 +37,13 @@ type logins struct {
 
 type login struct{ realm, method, result string }
 
-// knownMethods are the methods that have their own label value.
+// knownMethods is the set of authentication methods that appear by name in metric labels.
 var knownMethods = map[string]bool{
 	auth.Anonymous: true, auth.Ticket: true, auth.WampCRA: true, auth.SCRAM: true, auth.Cryptosign: true, auth.Certificate: true,
 }
 
-// loggedIn counts the result of an authentication, and logs failures. Served is set when the realm
-// exists, and delay is the delay of the answer. Credentials are never logged.
+// recordLogin counts the result of an authentication, and logs failures. served is true if the realm exists, and delay is
+// how long the refusal is delayed. Credentials are never logged.
 func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, method string, delay time.Duration, err error) {
 	if method == "" {
 		method = triedMethod(s, hello)
@@ -81,7 +81,7 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 	})
 }
 
-// describeUnreachable returns the detail of a log-in that got no answer from its authenticator.
+// describeUnreachable returns the text that the call log shows for a log-in whose authenticator did not answer.
 func describeUnreachable(cause error) string {
 	text := cause.Error()
 	if errors.Is(cause, context.DeadlineExceeded) || errors.Is(cause, opencalls.ErrSilent) {
@@ -90,7 +90,7 @@ func describeUnreachable(cause error) string {
 	return text
 }
 
-// triedMethod returns the method of the CHALLENGE, or else the client's preferred one.
+// triedMethod returns the authentication method of the CHALLENGE that was sent or, if none was, the first method in HELLO.
 func triedMethod(s *session.Session, hello *session.Hello) string {
 	switch {
 	case s.ChallengeMethod() != "":
@@ -115,7 +115,7 @@ func loginResult(err error) string {
 	return loginFailed
 }
 
-// loginReason returns the URI of the ABORT.
+// loginReason returns the reason URI of the ABORT for a log-in that failed with err.
 func loginReason(err error) string {
 	var refused *auth.Refusal
 	var ended *session.Refusal
@@ -128,7 +128,6 @@ func loginReason(err error) string {
 	return wamp.ErrAuthenticationFailed
 }
 
-// count counts a result.
 func (l *logins) count(key login) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -138,7 +137,7 @@ func (l *logins) count(key login) {
 	l.counts[key]++
 }
 
-// each calls f for each count.
+// each calls f with the number of authentications for each realm, method and result. It holds mu meanwhile.
 func (l *logins) each(f func(key login, n uint64)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -152,7 +151,7 @@ func (g *Gate) Counts(f func(realm, method, result string, n uint64)) {
 	g.logins.each(func(l login, n uint64) { f(l.realm, l.method, l.result, n) })
 }
 
-// Forget drops the counts of realms that are no longer served.
+// Forget drops the authentication counters of the given realms, which are no longer served.
 func (g *Gate) Forget(realms []string) {
 	g.logins.mu.Lock()
 	defer g.logins.mu.Unlock()

@@ -9,11 +9,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// errNoAuthMethod is the name that Crossbar.io has for wamp.ErrNoMatchingAuthMethod.
+// errNoAuthMethod is Crossbar.io's URI for wamp.ErrNoMatchingAuthMethod.
 const errNoAuthMethod = "wamp.error.no_auth_method"
 
-// asCrossbar returns a failed log-in with the reason that Crossbar.io gives. Its applications show "wrong
-// password" for not_authorized.
+// asCrossbar returns the log-in error err with the reason URI that Crossbar.io would send. Applications written for
+// Crossbar.io rely on those URIs: they show "wrong password" for not_authorized.
 func asCrossbar(err error, hello *session.Hello) error {
 	var refused *auth.Refusal
 	if !errors.As(err, &refused) || refused.Relayed {

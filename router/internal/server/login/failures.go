@@ -11,30 +11,28 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// Failed authentications are counted by address and claimed name. After some failures the answer to
-// the next one is delayed. Successful authentications are never delayed, because many clients may
-// share an address, behind a NAT or a load balancer, and a name. Only while many failures are being
-// delayed, all clients with the same address and name wait shortly before they are challenged. That
-// slows down parallel guesses as well.
+// Failed authentications are counted by client address and claimed authid. After a few failures, further refusals are
+// delayed. Successful authentications are not delayed, because many clients may share an authid and, behind a NAT or a load
+// balancer, an address. There is one exception, which slows down parallel guesses: while many refusals are being delayed,
+// all clients with the same address and authid wait briefly before they are challenged.
 
 const (
-	// undelayedFailures is how many failures are answered at once. The delay of the next one is
-	// minLoginDelay, and doubles with each further one up to maxLoginDelay.
+	// undelayedFailures is how many failed log-ins from one source are refused at once. The next refusal is delayed by
+	// minLoginDelay, and the delay doubles with each further failure, up to maxLoginDelay.
 	undelayedFailures = 3
 	minLoginDelay     = 250 * time.Millisecond
 	maxLoginDelay     = 2 * time.Second
-	// maxDelayedAnswers is how many answers are delayed before other clients wait, and
-	// challengePause how long they wait.
+	// While maxDelayedAnswers refusals for one address and authid are being delayed, each new log-in with that address and
+	// authid first waits for challengePause.
 	maxDelayedAnswers = 16
 	challengePause    = 200 * time.Millisecond
-	// failureTTL is the time after the last failure at which the count starts again.
+	// failureTTL is the time without a failed log-in after which a source's count of failures is reset.
 	failureTTL = 10 * time.Minute
-	// maxLoginSources bounds how many pairs of address and name are counted.
+	// maxLoginSources is the most pairs of address and authid whose failed log-ins are tracked.
 	maxLoginSources = 10_000
 )
 
-// loginSource identifies clients by address and claimed name. The name is hashed, since it may have
-// any length.
+// loginSource identifies clients by their address and claimed authid. The authid is hashed, since it may have any length.
 type loginSource struct {
 	network netip.Prefix // one address of IPv4, a /64 of IPv6
 	name    uint64
@@ -42,7 +40,7 @@ type loginSource struct {
 
 type failureCount struct {
 	failures int
-	delayed  int // answers that are being delayed
+	delayed  int // the number of refusals that are being delayed now
 	last     time.Time
 }
 
@@ -52,20 +50,20 @@ type failedLogins struct {
 
 	mu       sync.Mutex
 	bySource map[loginSource]*failureCount
-	total    uint64 // answers that were delayed
+	total    uint64 // the number of refusals that were delayed so far
 }
 
 func newFailedLogins() *failedLogins {
 	return &failedLogins{seed: maphash.MakeSeed(), bySource: map[loginSource]*failureCount{}}
 }
 
-// source returns the source of a client, or false on a Unix socket.
+// source returns the key under which a client's failed log-ins are counted. It returns false for a client on a Unix socket.
 func (g *failedLogins) source(peer net.Addr, realm, authID string) (loginSource, bool) {
 	network := transport.NetworkOf(peer)
 	return loginSource{network, maphash.Comparable(g.seed, [2]string{realm, authID})}, network.IsValid()
 }
 
-// pause waits shortly while many failures of the same source are being delayed.
+// pause waits for challengePause if at least maxDelayedAnswers refusals for who are being delayed.
 func (g *failedLogins) pause(ctx context.Context, who loginSource) {
 	g.mu.Lock()
 	count := g.bySource[who]
@@ -76,8 +74,8 @@ func (g *failedLogins) pause(ctx context.Context, who loginSource) {
 	}
 }
 
-// add counts a failure and returns how long its answer is to be delayed, at most half of the time
-// that is left of ctx. Call delay with the result.
+// add counts a failed log-in, and returns how long to delay the refusal: at most half of the time until the deadline of ctx.
+// Pass the result to delay.
 func (g *failedLogins) add(ctx context.Context, who loginSource, now time.Time) time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -102,7 +100,7 @@ func (g *failedLogins) add(ctx context.Context, who loginSource, now time.Time) 
 	return delay
 }
 
-// delay blocks for the delay of a failure.
+// delay blocks for d or until ctx ends, and meanwhile counts one delayed refusal for who.
 func (g *failedLogins) delay(ctx context.Context, who loginSource, d time.Duration) {
 	if d <= 0 {
 		return
@@ -121,8 +119,8 @@ func (g *failedLogins) delay(ctx context.Context, who loginSource, d time.Durati
 	}
 }
 
-// makeRoom removes expired sources when there are many. If that is not enough, it removes the least
-// recent one of a sample. Called with mu held.
+// makeRoom frees an entry of bySource if that map is full. It removes the expired sources in a random sample or, if there
+// are none, the source in the sample that failed least recently. Called with mu held.
 func (g *failedLogins) makeRoom(now time.Time) {
 	if len(g.bySource) < maxLoginSources {
 		return
@@ -146,7 +144,7 @@ func (g *failedLogins) makeRoom(now time.Time) {
 	}
 }
 
-// delayed returns how many answers were delayed.
+// delayed returns how many refusals of log-ins were delayed so far.
 func (g *failedLogins) delayed() uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -162,5 +160,5 @@ func wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// Delayed returns how many answers were delayed.
+// Delayed returns how many refusals of log-ins were delayed so far because of repeated failures.
 func (g *Gate) Delayed() uint64 { return g.failedLogins.delayed() }

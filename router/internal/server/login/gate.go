@@ -1,10 +1,10 @@
 // Package login admits clients and HTTP requests to a realm. Package auth checks their credentials.
 //
 // The handshake of a session calls [Gate.Join], which finds the realm. auth.Realm.Admit chooses a method and checks the
-// proof; it sends CHALLENGE through a function that attempt.go sets. A principal is a user that the WampRealm lists.
-// Other names go to the authenticator, a procedure of the application, when it is their turn (turn.go). Failures are
-// answered after a delay. Package realms then creates the session's handler and lists the session, and the session
-// writes WELCOME.
+// credentials; it sends CHALLENGE through a function that attempt.go sets. A principal is a user that the WampRealm lists.
+// Other authids go to the authenticator, a procedure of the application, and may have to queue for it (authenticator.go).
+// Repeated failures are answered after a delay. After a success, package realms creates the session's handler and adds the
+// session to the cluster's session list, and the session writes WELCOME.
 //
 // An HTTP request enters through [Gate.AdmitRequest] instead.
 package login
@@ -26,19 +26,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Config configures a Gate. Its last fields are described in router.Config.
+// Config configures a Gate. router.Config describes AuthenticatorWait and PromptRefusals.
 type Config struct {
 	Realms  *realms.Set
 	Log     *clientlog.Log
-	Origins []string // whose pages may connect
-	// AwaitJoined returns when the router has the lists of the others, or has waited long enough for them.
+	Origins []string // the origins of the web pages that may connect
+	// AwaitJoined blocks until the router has joined the cluster, or has given up waiting for that.
 	AwaitJoined func(context.Context)
 
 	AuthenticatorWait time.Duration
 	PromptRefusals    bool
 }
 
-// Gate admits the clients of one replica.
+// Gate authenticates the clients of one router, and admits them to realms.
 type Gate struct {
 	Config
 	ctx          context.Context
@@ -46,11 +46,11 @@ type Gate struct {
 	failedLogins *failedLogins
 	// authenticators bounds the open calls to dynamic authenticators.
 	authenticators opencalls.Limits
-	// undecided limits log lines about authentications that the router could not decide.
+	// undecided rate-limits the log lines about credentials that the router could not check.
 	undecided loglimit.Limit
-	// unnamed limits those about invalid instances.
+	// invalidInstances rate-limits the log lines about invalid instance names.
 	unnamed loglimit.Limit
-	// invalidCookies has the session cookies whose invalid value was logged.
+	// invalidCookies remembers the session cookies for which an invalid value was already logged.
 	invalidCookies loglimit.Once
 }
 
@@ -106,7 +106,7 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	return handler, refusal
 }
 
-// AdmitRequest authenticates an HTTP request. It joins no realm: no list names its session.
+// AdmitRequest authenticates an HTTP request. Its session s is not added to the realm's session list.
 func (g *Gate) AdmitRequest(ctx context.Context, s *session.Session, in *httpapi.Realm, c *httpapi.Credentials) *session.Refusal {
 	g.AwaitJoined(ctx)
 	rules := in.Access.Load()
@@ -132,8 +132,8 @@ func (g *Gate) AdmitRequest(ctx context.Context, s *session.Session, in *httpapi
 	return nil
 }
 
-// authenticate returns the identity of a client, or why it is refused. Admit decides. After repeated
-// failures the answer to the next one is delayed.
+// authenticate calls admit, records the result, and returns the client's identity or the reason for refusing it. After
+// repeated failures from the same source, it delays the refusal.
 func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *session.Hello, a *attempt, admit func() (auth.Identity, error)) (auth.Identity, error) {
 	who, counts := g.failedLogins.source(s.Info().Peer, hello.Realm, hello.AuthID)
 	counts = counts && !g.PromptRefusals
@@ -143,15 +143,15 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 		}
 	}
 	identity, err := g.admitAgainAfterKill(a, hello.Realm, admit)
-	ctx = cmp.Or(s.JoinContext(), ctx) // a wait for the authenticator has moved the deadline
+	ctx = cmp.Or(s.JoinContext(), ctx) // queueing for the authenticator may have extended the deadline
 	var delay time.Duration
 	var refused *auth.Refusal
 	if counts && errors.As(err, &refused) && refused.Denied && triedMethod(s, hello) != auth.Anonymous {
 		delay = g.failedLogins.add(ctx, who, time.Now())
 	}
 	g.loggedIn(s, hello, hello.Realm != "", identity.Method, delay, err)
-	// A client that hangs up has learned from the silence that it was wrong. So its failure and its
-	// connection count until the delay is over.
+	// A client can infer from the delay that its guess was wrong, and disconnect. So wait on the router's context: the
+	// failure and the connection then count against the limits until the delay is over.
 	g.failedLogins.delay(g.ctx, who, delay)
 	return identity, err
 }

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// maxInstance is the length of the longest instance, which is that of a pod's name.
+	// maxInstance is the longest instance name in bytes. It equals the limit for a pod's name.
 	maxInstance  = 253
 	instanceRule = "must be printable text of at most 253 bytes without @"
 )
@@ -19,8 +19,8 @@ func validInstance(name string) bool {
 	return len(name) <= maxInstance && utf8.ValidString(name) && !strings.ContainsFunc(name, func(r rune) bool { return r == '@' || !unicode.IsPrint(r) })
 }
 
-// claimedInstance returns the instance that a client names in authextra or in its URL. An invalid one is
-// only logged, since an authenticator or a proxy may have its own use for the parameter.
+// claimedInstance returns the instance name that a client sends in authextra or in its URL, or "". An invalid name is logged
+// and ignored, not refused, since an authenticator or a proxy may have its own use for the parameter.
 func (g *Gate) claimedInstance(realm string, a *auth.Attempt) string {
 	claims := []any{a.Extra["instance"]}
 	if a.Connection != nil {

@@ -12,13 +12,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxSilence is how long a client waits for its turn at an authenticator that answers no call. It equals the timeout
-// of a call.
+// maxSilence is how long a log-in stays queued for an authenticator that answers no call at all. It equals the timeout of a
+// call to the authenticator.
 const maxSilence = 5 * time.Second
 
-// turns returns auth.Attempt.AwaitTurn for a client. The realms that share an authenticator take turns. The handshake
-// of a session does not time out during the wait. An HTTP request keeps its deadline. ticket points to the client's answer
-// to a challenge, which is empty until there is one.
+// permitWaiter returns a client's auth.Attempt.AwaitTurn: a function that waits for a permit to call the authenticator.
+// Realms that share an authenticator get permits round-robin. A session's handshake timeout is suspended during the wait,
+// but an HTTP request keeps its deadline. ticket points to the client's answer to a challenge, and is empty until the client
+// has answered.
 func (g *Gate) turns(s *session.Session, hello *session.Hello, ticket *string) func(context.Context, string, string) (context.Context, func(bool), error) {
 	return func(ctx context.Context, realm, procedure string) (context.Context, func(bool), error) {
 		call := opencalls.Call{
@@ -46,12 +47,13 @@ func (g *Gate) turns(s *session.Session, hello *session.Hello, ticket *string) f
 	}
 }
 
-// AuthenticatorAnswers returns whether an authenticator has answered the recent log-ins at this router.
+// AuthenticatorAnswers returns when an authenticator last answered a log-in at this router, and how many log-ins it has left
+// unanswered.
 func (g *Gate) AuthenticatorAnswers(realm, procedure string) opencalls.Answers {
 	return g.authenticators.Answers(realm, procedure)
 }
 
-// interrupted returns the refusal for a client that has gone, or whose router stops.
+// interrupted returns the refusal for a log-in that ends because the client has disconnected or the router stops.
 func interrupted() *auth.Refusal {
 	return &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the log-in was interrupted", Temporary: true}
 }

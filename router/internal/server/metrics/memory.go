@@ -9,8 +9,8 @@ var (
 
 var descMemory = []*prometheus.Desc{descKept, descWaits}
 
-// collectMemory reports the memory for clients. Requests that were refused because of it are in
-// descBeyond.
+// collectMemory emits the metrics of the memory budget for clients. Requests that were refused for lack of memory are
+// counted in descLimitRefusals.
 func (r *Collector) collectMemory(out *sink) {
 	out.gauge(descKept, float64(r.Memory.Used()))
 	out.counter(descWaits, r.Clients.Stats.MemoryWaits.Load())

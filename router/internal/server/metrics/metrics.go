@@ -1,4 +1,4 @@
-// Package metrics computes the metrics of a replica when Prometheus reads them.
+// Package metrics computes the metrics of a router when Prometheus scrapes them.
 package metrics
 
 import (
@@ -24,12 +24,14 @@ import (
 
 const namespace = "wamp_router"
 
-// Collector reads the parts of a replica. The zero value can Describe.
+// Collector is the Prometheus collector of a router. Its fields are the components that it reads. Describe also works on the
+// zero value.
 type Collector struct {
 	Version   string
 	State     admin.Source
 	Documents func() *v1alpha1.RouterDocumentsState
-	// Certificate returns the expiry of the certificate in use, and whether the newest is valid. It is nil without TLS.
+	// Certificate returns the expiry of the TLS certificate in use, and whether the newest certificate files are valid. It
+	// is nil without TLS.
 	Certificate func() (time.Time, bool)
 	Clients     *transport.Server
 	HTTP        *httpapi.Server
@@ -42,7 +44,8 @@ type Collector struct {
 	Readings    func() []view.Reading
 	Vacancies   func() []view.Vacancy
 
-	// ownTraffic reports for each called procedure of a large service whether it had series of spec.traffic in the last scrape.
+	// ownTraffic maps each called procedure of a large service to whether it got its own spec.traffic series in the last
+	// scrape.
 	ownTraffic atomic.Pointer[map[cluster.ProcedureKey]bool]
 }
 
@@ -123,7 +126,7 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	out.counter(descLoopStalls, stats.LoopStalls.Load())
 	r.collectLinks(out)
 	r.collectMemory(out)
-	// If there are too many series, the last ones are omitted.
+	// The order matters from here on: if a scrape has too many series, those collected last are omitted.
 	counts := r.perRealm()
 	for _, found := range out.realms {
 		n := cmp.Or(counts[found.Name], &realmCounts{})
@@ -146,7 +149,8 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 
 type realmCounts struct{ sessions, procedures, callees, topics int }
 
-// perRealm returns the counts by realm. Realms that were never served on this replica are left out.
+// perRealm maps each realm's name to its numbers of sessions, procedures, callees and topics. Realms that this router has
+// never served are left out.
 func (r *Collector) perRealm() map[string]*realmCounts {
 	sessions, _ := r.Realms.Open()
 	counts := map[string]*realmCounts{}

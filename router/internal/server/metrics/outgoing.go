@@ -20,7 +20,7 @@ var (
 
 var descOutgoing = []*prometheus.Desc{descWebhookEvents, descWebhookQueued, descWebhookRequests, descServiceRequests}
 
-// collectOutgoing reports the totals of webhooks and HTTP services.
+// collectOutgoing emits the metrics of outgoing webhooks, and of procedures that HTTP services implement.
 func (r *Collector) collectOutgoing(out *sink) {
 	webhooks := r.Webhooks.Stats()
 	slices.SortFunc(webhooks, func(a, b outgoing.WebhookStats) int {

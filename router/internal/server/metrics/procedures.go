@@ -38,15 +38,16 @@ var descProcedures = []*prometheus.Desc{
 	descBacklogAge, descQueueRefusals, descUnmet,
 }
 
-// Upper bounds of the classic buckets, as exponents of 2 s. Each bucket is a series for each
-// procedure, so they are dense only where latency targets usually are: from 62 ms to 2 s.
+// Upper bounds of the classic histogram buckets: x means 2^x seconds. Each bucket costs one series per procedure, so the
+// bounds are dense only where latency targets usually are: from 62 ms to 2 s.
 var (
 	answeredBounds = []float64{-10, -8, -7, -6, -5, -4, -3.5, -3, -2.5, -2, -1.5, -1, -0.5, 0, 0.5, 1, 2, 3, 4, 6}
 	waitedBounds   = []float64{-10, -6, -4, -3, -2, -1, 0, 1, 2, 4, 6}
 )
 
-// collectProcedures reports the calls of declared procedures. Those that were not called on this
-// replica have gauges only, and counters that begin at 0. It returns the outcomes that it has left out.
+// collectProcedures emits the call metrics of declared procedures. A procedure that was never called on this router gets no
+// histograms and no outcome counters. It returns the outcomes that got no series because no call has had them; see
+// collectUnseen.
 func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	var declared []declaredProcedure
 	for _, realm := range out.realms {
@@ -56,7 +57,7 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	}
 	slices.SortFunc(declared, func(a, b declaredProcedure) int { return compareKeys(a.key, b.key) })
 
-	for _, p := range r.State.Load().Procedures { // first, because autoscalers read these
+	for _, p := range r.State.Load().Procedures { // emitted first, so that autoscalers get them even if series are omitted
 		of := out.of(p.Realm, p.URI, string(p.Match))
 		of.gauge(descRunning, float64(p.Running))
 		of.gauge(descWaiting, float64(p.Waiting))
@@ -90,8 +91,9 @@ type unseenOutcomes struct {
 	outcomes []dealer.Outcome
 }
 
-// collectUnseen reports outcomes as 0, so that their first calls are an increase. It takes only the room that all other
-// series have left. Those that do not fit count no call, and so do not count as omitted.
+// collectUnseen emits a counter of 0 for each outcome that no call has had, so that Prometheus sees the first such call as
+// an increase. It runs last, and uses only the series that the scrape's limit has left. Counters that do not fit hide no
+// call, so series_omitted excludes them.
 func collectUnseen(all []unseenOutcomes) {
 	for _, unseen := range all {
 		for _, how := range unseen.outcomes {
@@ -112,7 +114,8 @@ func (p *declaredProcedure) sink(out *sink) realmSink {
 	return out.of(p.key.Realm, p.key.URI, p.key.Match.String())
 }
 
-// collectCalls reports the calls of a procedure. If it has had any, it returns the outcomes that got no series.
+// collectCalls emits the call counters and histograms of one procedure. If the procedure has had calls, it returns the
+// outcomes that got no series.
 func collectCalls(of realmSink, f *dealer.Figures) (unseen []dealer.Outcome) {
 	if target := f.Target(); target > 0 {
 		of.gauge(descTarget, target.Seconds())
@@ -122,7 +125,7 @@ func collectCalls(of realmSink, f *dealer.Figures) (unseen []dealer.Outcome) {
 		return nil
 	}
 	for how, n := range c.Outcomes {
-		// The first error has to be an increase.
+		// Emit ok and error even at 0, so that Prometheus sees the first error as an increase.
 		if how := dealer.Outcome(how); n > 0 || how <= dealer.Failed {
 			of.counter(descEnded, n, how.String())
 		} else {
@@ -137,7 +140,7 @@ func collectCalls(of realmSink, f *dealer.Figures) (unseen []dealer.Outcome) {
 	return unseen
 }
 
-// histogram adds a histogram, which counts as the series of its classic form.
+// histogram emits a histogram, if the series of its classic buckets fit in the scrape's limit.
 func (s realmSink) histogram(d *prometheus.Desc, f *dealer.Figures, c *latency.Counts, bounds []float64) {
 	if s.admit(histogramSeries(bounds)) {
 		s.all.out <- newHistogram(d, f, c, bounds, s.labels)
@@ -184,8 +187,8 @@ var activeCauses = []v1alpha1.ActiveCause{
 	v1alpha1.CauseInstanceDrained,
 }
 
-// collectActiveChanges reports the changes of each procedure's active callee. With failover every cause has a
-// series from the start, so that its first change is an increase.
+// collectActiveChanges emits how often each procedure's active callee has changed, by cause. For a procedure with
+// spec.failover it also emits counters that are 0, so that Prometheus sees the first change as an increase.
 func (r *Collector) collectActiveChanges(out *sink, declared []declaredProcedure) {
 	keys := make([]registry.ProcedureKey, len(declared))
 	for i, p := range declared {

@@ -15,7 +15,7 @@ var (
 
 var descPubSub = []*prometheus.Desc{descEvents, descEventsDropped, descRetained, descRetainedBytes, descHistory, descHistoryBytes}
 
-// collectPubSub reports the totals of the brokers.
+// collectPubSub emits each realm's metrics of delivered, dropped and stored events.
 func (r *Collector) collectPubSub(out *sink) {
 	for _, found := range out.realms {
 		of := out.of(found.Name)

@@ -25,7 +25,8 @@ var (
 
 var descRPC = []*prometheus.Desc{descInFlight, descQueued, descHeld, descCanceled, descTimedOut, descRerouted, descAgain, descCrowded, descLogins, descGuesses, descBeyond, descLimit}
 
-// collectRPC reports the totals of the dealers, and the limits.
+// collectRPC emits each realm's call and log-in metrics, the configured limits, and the refusals that those limits have
+// caused.
 func (r *Collector) collectRPC(out *sink) {
 	_, open := r.Realms.Open()
 	for _, found := range out.realms {
@@ -53,7 +54,7 @@ func (r *Collector) collectRPC(out *sink) {
 	}
 }
 
-// limitValues returns the limits by their names in the configuration, for metrics.
+// limitValues maps the name of each field of spec.limits to its effective value.
 func (r *Collector) limitValues() map[string]float64 {
 	t, s := &r.Clients.Config, &r.Realms.Limits
 	subscriptions := s.Broker.Subscriptions

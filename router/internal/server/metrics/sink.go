@@ -9,27 +9,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
-// The series with the label realm follow from what tenants declare, so one scrape has a bounded number of them. Half
-// of that number is divided equally among the realms, and the other half goes to those that need more. Everything is
-// collected in a fixed order, so the same series are omitted each time.
+// The number of series with the label realm depends on the resources that tenants declare, so it is limited per scrape. Half
+// of the limit is divided equally among the realms, and the other half goes to realms that need more. Metrics are collected
+// in a fixed order, so the same series are omitted each time.
 
 const (
-	// memoryPerSeries is how much of limits.memory allows one series. A scrape takes about a quarter of that.
+	// memoryPerSeries sets the limit of series in a scrape: one for each memoryPerSeries bytes of limits.memory. A scrape
+	// uses about a quarter of that for each series.
 	memoryPerSeries = 2 << 10
-	// minSeries and maxSeries bound the number for very small and very large routers.
+	// minSeries and maxSeries clamp the limit of series for routers with very little or very much memory.
 	minSeries = 10_000
 	maxSeries = 500_000
 )
 
 var descOmitted = describe("series_omitted", "Number of series with the label realm that this scrape has omitted, because there are more than limits.memory allows.")
 
-// sink takes the metrics of one scrape.
+// sink passes the metrics of one scrape to Prometheus, and enforces the limit of series.
 type sink struct {
 	out chan<- prometheus.Metric
-	// realms are those that are served, sorted by name. deleted are the others, which get no series.
+	// realms holds the served realms, sorted by name. deleted holds the names of deleted realms, which get no series.
 	realms  []*realms.Realm
 	deleted map[string]bool
-	// share is the number of series that each realm may have, and used the number that it has of them.
+	// share is the number of series reserved for each realm. used maps a realm's name to the part of its share that it has
+	// used.
 	share int
 	used  map[string]int
 	// spare is the number of series that are left for realms above their share.
@@ -59,17 +61,18 @@ func (r *Collector) newSink(out chan<- prometheus.Metric) *sink {
 	return s
 }
 
-// gauge adds a series of the router as a whole.
+// gauge emits a gauge without counting it against the limit of series. It is for metrics of the router as a whole.
 func (s *sink) gauge(d *prometheus.Desc, v float64, labels ...string) {
 	s.out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 }
 
-// counter adds a series of the router as a whole.
+// counter emits a counter without counting it against the limit of series. It is for metrics of the router as a whole.
 func (s *sink) counter(d *prometheus.Desc, v uint64, labels ...string) {
 	s.out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(v), labels...)
 }
 
-// of returns the sink for series whose first labels are the realm and the given ones.
+// forRealm returns a sink that counts series against the share of realm, and prefixes their label values with realm and
+// labels.
 func (s *sink) of(realm string, labels ...string) realmSink {
 	return realmSink{all: s, labels: slices.Clip(append([]string{realm}, labels...))}
 }
@@ -77,23 +80,25 @@ func (s *sink) of(realm string, labels ...string) realmSink {
 type realmSink struct {
 	all    *sink
 	labels []string
-	// reserved reports that its series are counted already.
+	// reserved is true if reserve has already counted this sink's series against the limit.
 	reserved bool
 }
 
-// with returns the sink with a further label.
+// with returns a copy of s with one more label value.
 func (s realmSink) with(label string) realmSink {
 	s.labels = slices.Clip(append(s.labels, label))
 	return s
 }
 
-// reserve counts some series if the scrape has room for all of them, and returns the sink that takes them.
+// reserve counts the given number of series against the scrape's limit, and returns a sink that emits them without counting
+// again. It returns false if they do not all fit.
 func (s realmSink) reserve(series int) (realmSink, bool) {
 	s.reserved = s.take(series)
 	return s, s.reserved
 }
 
-// admit counts some series, and reports whether the scrape has room for them.
+// admit counts the given number of series against the scrape's limit, and reports whether they fit. If not, they are counted
+// as omitted.
 func (s realmSink) admit(series int) bool {
 	if s.reserved || s.take(series) {
 		return true

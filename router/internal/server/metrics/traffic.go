@@ -27,13 +27,13 @@ var descTraffic = []*prometheus.Desc{descEntryCalls, descEntryTime}
 // seriesPerEntry is the number of series of one entry of spec.traffic: three outcomes and a histogram.
 var seriesPerEntry = 3 + histogramSeries(answeredBounds)
 
-// entryTotals are the sums of some counts of one entry.
+// entryTotals sums the calls of one entry of spec.traffic, over one or more procedures.
 type entryTotals struct {
 	succeeded, failed, timedOut uint64
 	took                        latency.Counts
 }
 
-// trafficTotals are by the instances of an entry.
+// trafficTotals maps the field instances of each entry of spec.traffic to the totals of its calls.
 type trafficTotals map[string]*entryTotals
 
 func totalsOf(entries iter.Seq2[string, *dealer.ServedCounts]) trafficTotals {
@@ -54,7 +54,7 @@ func (t trafficTotals) add(entries iter.Seq2[string, *dealer.ServedCounts]) {
 	}
 }
 
-// report passes the series to a sink that has all labels but instances.
+// report emits the series of all entries. out must already have the labels that precede "instances".
 func (t trafficTotals) report(out realmSink, figures *dealer.Figures) {
 	for _, instances := range slices.Sorted(maps.Keys(t)) {
 		of := out.with(instances)
@@ -66,12 +66,13 @@ func (t trafficTotals) report(out realmSink, figures *dealer.Figures) {
 	}
 }
 
-// largeService is a service whose procedures get series of their own only as far as the scrape has room left. Its remainder
-// has all other calls, so that the sums by service are always right.
+// largeService is a WampService with so many procedures that each gets its own spec.traffic series only if the scrape's
+// limit allows. remainder sums the calls of the other procedures, so that sums by service are always right.
 type largeService struct {
 	id        string
 	remainder trafficTotals
-	// out has room for the remainder, and figures are those of its first procedure.
+	// out has series reserved for the remainder. figures belongs to the service's first procedure, and supplies the
+	// histograms' start time.
 	out     realmSink
 	figures *dealer.Figures
 }
@@ -84,10 +85,11 @@ type calledProcedure struct {
 	service *largeService
 }
 
-// collectTraffic reports each entry from the start, so that the first error of a canary is an increase. It returns
-// a function that reports the large services, and must be called after all other series.
+// collectTraffic emits series for each entry of spec.traffic even before its first call, so that Prometheus sees a canary's
+// first error as an increase. Large services are emitted by finish, which must be called after the other series of
+// procedures.
 func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (finish func()) {
-	services := map[string]*largeService{} // nil if the scrape has no room for it
+	services := map[string]*largeService{} // a value is nil if the service's remainder does not fit in the scrape
 	var called []calledProcedure
 	for _, p := range declared {
 		d := r.Realms.Node.Declaration(p.key)
@@ -125,9 +127,9 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 	}
 }
 
-// collectCalled reports the procedures that fit, and adds the others to their remainders. Those that had series in the last
-// scrape come first, because moving their calls to a remainder would look like new calls. Those that were in a remainder
-// stay there, or its counters would fall.
+// collectCalled emits spec.traffic series for the procedures of large services that fit in the scrape, and adds the calls of
+// the others to their service's remainder. Procedures that had series in the last scrape come first, because moving their
+// calls to the remainder would look like new calls. Procedures in the remainder stay there, or its counters would fall.
 func (r *Collector) collectCalled(out *sink, called []calledProcedure) {
 	var before map[cluster.ProcedureKey]bool
 	if last := r.ownTraffic.Load(); last != nil {

@@ -50,10 +50,11 @@ func (r *Set) brokerLimits(realm string) broker.Limits {
 	return limits
 }
 
-// CountList counts a change in the memory that the cluster's lists of a realm take on this replica.
+// CountList charges bytes, which may be negative, to a realm's memory budget. The bytes are for this router's copy of the
+// cluster's registrations, subscriptions and sessions.
 func (r *Set) CountList(realm string, bytes int) { r.Limits.Realms.ForceLasting(realm, bytes) }
 
-// limitsCount reports whether a session counts against a limit for the whole cluster.
+// hasSessionLimit reports whether a cluster-wide limit on sessions, per principal or per realm, applies to s.
 func (r *Set) limitsCount(s *session.Session) bool {
 	if r.Limits.SessionsPerPrincipal > 0 && s.Identity.Method != auth.Anonymous {
 		return true
@@ -63,8 +64,8 @@ func (r *Set) limitsCount(s *session.Session) bool {
 	return r.sessionCaps[s.Realm] > 0
 }
 
-// checkSessionCap refuses a session beyond the cap of its realm, unless it replaces a session at a stopping router.
-// Called with mu held.
+// checkSessionCap returns a refusal if the realm has reached its limit of sessions. replaces exempts a session that replaces
+// another at a stopping router. Called with mu held.
 func (r *Set) checkSessionCap(in *Realm, replaces bool) *session.Refusal {
 	most := r.sessionCaps[in.Name]
 	if most == 0 || replaces || in.sessions+r.marks(in, waitingMarks).SessionsElsewhere()+in.Cluster.SessionsElsewhere() < most {

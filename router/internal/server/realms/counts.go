@@ -1,7 +1,7 @@
 package realms
 
-// counts are the totals of what sessions count. Calls only update the counters of their session;
-// the totals are computed when metrics are read.
+// counts sums the results and errors of the calls of several sessions. A call updates only the counters of its session; the
+// sums are computed when metrics are read.
 type counts struct{ results, failures uint64 }
 
 func (c *counts) add(h *handler) {
@@ -10,7 +10,7 @@ func (c *counts) add(h *handler) {
 	c.failures += failures
 }
 
-// Answered returns how many calls have ended, including those of sessions that have ended.
+// Answered returns how many calls have ended with a result and with an error, including the calls of closed sessions.
 func (r *Set) Answered() (results, failures uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -21,7 +21,7 @@ func (r *Set) Answered() (results, failures uint64) {
 	return sum.results, sum.failures
 }
 
-// Refused returns how many sessions were refused because their principal had too many.
+// Refused returns how many sessions were refused because their principal or their realm had reached its limit of sessions.
 func (r *Set) Refused() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -41,7 +41,7 @@ func (l *LimitRefusals) add(realm *Realm) {
 	l.Memory += events.RefusedFull + calls.RefusedURIs
 }
 
-// LimitRefusals returns the totals of all realms, including those that were deleted.
+// LimitRefusals returns how many requests each limit has refused in all realms, including deleted realms.
 func (r *Set) LimitRefusals() LimitRefusals {
 	r.forgetting.Lock()
 	defer r.forgetting.Unlock()
@@ -52,7 +52,7 @@ func (r *Set) LimitRefusals() LimitRefusals {
 	return sum
 }
 
-// Count returns the number of sessions.
+// Count returns the number of WAMP sessions at this router.
 func (r *Set) Count() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -69,7 +69,8 @@ func (r *Set) Open() (sessions, calls map[string]int) {
 	return sessions, calls
 }
 
-// UnknownTokenKeys returns, by issuer, when a token last came whose key is not in the documents.
+// UnknownTokenKeys maps each token issuer to the last time at which a client presented a token signed with a key that the
+// router lacks.
 func (r *Set) UnknownTokenKeys() (last map[string]int64) {
 	for found := range r.All {
 		rules := found.Access.Load()

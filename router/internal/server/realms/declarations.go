@@ -15,10 +15,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Declarations returns procedures in the form that the cluster uses.
+// Declarations converts WampProcedures to the settings that package cluster routes by.
 func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKey]cluster.Declaration, error) {
 	declared := make(map[cluster.ProcedureKey]cluster.Declaration, len(procedures))
-	rules := map[*v1alpha1.Traffic]*registry.Traffic{} // the procedures of a service share theirs
+	rules := map[*v1alpha1.Traffic]*registry.Traffic{} // the procedures of a service share one set of traffic rules
 	for _, p := range procedures {
 		invoke, err := cluster.ParsePolicy(string(p.Spec.Invoke))
 		if err != nil {
@@ -42,7 +42,7 @@ func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKe
 		}
 		d.Traffic = rules[p.Spec.Traffic]
 		if p.Spec.HTTP != nil && p.Spec.Selection == nil {
-			d.Selection = cluster.LocalFirst // every replica reaches the same service
+			d.Selection = cluster.LocalFirst // every router can call the HTTP service itself
 		}
 		if o := p.Spec.OutlierDetection; o != nil {
 			d.Outliers = &cluster.OutlierDetection{
@@ -63,7 +63,7 @@ func Declarations(procedures []*v1alpha1.WampProcedure) (map[cluster.ProcedureKe
 	return declared, nil
 }
 
-// selection returns how callees are chosen where the policy leaves that open.
+// selection converts spec.selection, which chooses a callee where the invocation policy leaves a choice. s may be nil.
 func selection(s *v1alpha1.CalleeSelection) (cluster.Selection, cluster.KeySource) {
 	switch {
 	case s == nil:
@@ -90,7 +90,7 @@ func remembered(history []v1alpha1.EventHistory) []broker.HistoryRule {
 	return rules
 }
 
-// concurrencies returns the declared concurrency limits of each realm, by registration id.
+// concurrencies maps realm name and registration ID to the procedure's declared concurrency limit.
 func (r *Set) concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map[wamp.ID]int {
 	all := map[string]map[wamp.ID]int{}
 	for _, p := range procedures {
@@ -108,7 +108,7 @@ func (r *Set) concurrencies(procedures []*v1alpha1.WampProcedure) map[string]map
 	return all
 }
 
-// traffic returns the declaration of spec.traffic, or nil if that has no entries.
+// traffic converts spec.traffic to the registry's type. It returns nil if spec has no entries.
 func traffic(spec *v1alpha1.Traffic) *registry.Traffic {
 	var rules []registry.TrafficRule
 	for _, share := range spec.Shares() {
@@ -120,7 +120,7 @@ func traffic(spec *v1alpha1.Traffic) *registry.Traffic {
 	return &registry.Traffic{Rules: rules}
 }
 
-// failover returns the declaration of spec.failover, which may be nil.
+// failover converts spec.failover to the registry's type. It returns nil if f is nil.
 func failover(f *v1alpha1.Failover) *registry.Failover {
 	if f == nil {
 		return nil
@@ -134,7 +134,7 @@ func failover(f *v1alpha1.Failover) *registry.Failover {
 	}
 }
 
-// measured returns the procedures of each realm whose calls are counted.
+// measuredProcedures maps each realm's name to the declared procedures, for which its dealer keeps call statistics.
 func measured(procedures []effective) map[string][]dealer.Declared {
 	all := map[string][]dealer.Declared{}
 	for _, p := range procedures {

@@ -7,19 +7,21 @@ import (
 )
 
 const (
-	// waveEvery is the time between two waves of sessions that are sent away.
+	// waveEvery is the time between two waves, the batches in which sessions are told to reconnect.
 	waveEvery = 50 * time.Millisecond
-	// minWave is the least number of sessions in a wave, so that few sessions leave quickly.
+	// minWave is the smallest batch of sessions that are told to reconnect together, so that a router with few sessions
+	// drains quickly.
 	minWave = 16
-	// quickWaves is the most waves for sessions that may need all of the time.
+	// quickWaves is the most batches over which a drain spreads the sessions with jobs or open calls, which may need the
+	// whole drain timeout.
 	quickWaves = 10
-	// pollEvery is how often a session that is to end is checked for open calls.
+	// pollEvery is how often the router checks whether a session that it wants to close still has open calls.
 	pollEvery = 5 * time.Millisecond
 )
 
-// SendAway ends sessions in waves, each when it has no open calls or when ctx ends. Sessions with a job or with open
-// calls begin at once. The others are spread over up to half of the time, so that they do not all log in at the other
-// replicas together, and the last of them still has time for its calls.
+// SendAway closes all sessions in waves, each when it has no open calls or when ctx ends. Sessions with a job or with open
+// calls begin to wind down in the first waves. Idle sessions are spread over up to half of the time until the deadline, so
+// that they do not all log in at the other routers together, and the last of them still has time for its calls.
 func (r *Set) SendAway(ctx context.Context) {
 	var working, idle []*handler
 	for _, h := range r.all() {
@@ -60,7 +62,8 @@ func sendInWaves(ctx context.Context, sessions []*handler, waves int, send func(
 	}
 }
 
-// EndAll ends the remaining sessions as they are, and waits for their answers to GOODBYE.
+// EndAll sends GOODBYE to the remaining sessions, even if they have open calls, and waits up to wait for their connections
+// to close.
 func (r *Set) EndAll(wait time.Duration) {
 	for _, h := range r.all() {
 		h.session.GoAway()

@@ -7,16 +7,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// keptEndings is the least number of recent endings that are kept. The recorder asks for each within seconds.
+// keptEndings is the size of each of the two generations in endings. It can be small, because report.Recorder looks up each
+// entry within seconds.
 const keptEndings = 4096
 
-// endings has the callees here that have recently ended without stopping by themselves, by session.
+// endings maps the session IDs of this router's recently ended callees to the way they ended. It holds only callees that
+// crashed or that the router ended, not callees that said GOODBYE.
 type endings struct {
 	mu            sync.Mutex
 	newer, oldest map[wamp.ID]incidents.Ending
 }
 
-// noteEnding notes how a session ends. It must be called before the registrations of the session are removed.
+// noteEnding records how a callee's session ends, for Set.EndingOf. An empty ending means that the router ends the session.
+// It must be called before the session's registrations are removed.
 func (h *handler) noteEnding(ending incidents.Ending) {
 	if !h.dealer.Registered() {
 		return
@@ -31,7 +34,7 @@ func (h *handler) noteEnding(ending incidents.Ending) {
 	all.newer[h.session.ID] = ending
 }
 
-// forget drops the endings that were noted before its previous call.
+// forget drops the entries that were recorded before the previous call of forget.
 func (all *endings) forget() {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -39,7 +42,8 @@ func (all *endings) forget() {
 	all.newer = nil
 }
 
-// noteLeave is noteEnding for Leave.
+// noteLeave records, for Set.EndingOf, that the session has crashed or was ended by the router. It records nothing if the
+// client said GOODBYE.
 func (h *handler) noteLeave() {
 	switch {
 	case h.session.EndedAbruptly():
@@ -49,7 +53,8 @@ func (h *handler) noteLeave() {
 	}
 }
 
-// EndingOf returns how a callee here, whose registrations have just ended, has left.
+// EndingOf returns how a callee that has just left this router ended: Crashed, Stopped, or "" if the router ended the
+// session.
 func (r *Set) EndingOf(session wamp.ID) incidents.Ending {
 	r.endings.mu.Lock()
 	defer r.endings.mu.Unlock()

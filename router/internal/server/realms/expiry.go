@@ -11,30 +11,33 @@ import (
 )
 
 const (
-	// expiryLead is how long before its token expires a callee gets its last invocation, at most a tenth of
-	// the time that the token is valid. A random part of as much again is added.
+	// expiryLead is how long before a callee's token expires the router begins to close its session. It is capped at a tenth
+	// of the token's remaining lifetime, and random jitter of up to the same length is added.
 	expiryLead = 30 * time.Second
-	// lastPart divides that time: sessions without registrations end in the last tenth of it.
+	// nonCalleeLeadDivisor shortens expiryLead for a session without registrations, which the router begins to close only in
+	// the last tenth of that time.
 	lastPart = 10
-	// tokenExpired is the message for the client.
+	// tokenExpired is the GOODBYE message for a session whose token expires.
 	tokenExpired = "the token has expired: connect again with a new one"
 )
 
-// expiry ends a session with its token, unless the client renews that in time. See renewal.go.
+// expiry holds the timer that ends a session when its token expires, unless the client renews the token in time. See
+// renewal.go.
 type expiry struct {
 	// renewing is true while a renewal waits for the authorizer.
 	renewing atomic.Bool
 
 	mu sync.Mutex
-	// identity is that of the newest token. It is replaced as a whole, so a timer recognizes that its token is outdated.
+	// identity comes from the newest token. A renewal replaces the pointer, so a timer can tell by comparison that its token
+	// is outdated.
 	identity *auth.Identity
 	timer    *time.Timer
 	// ending is true once the session is being ended, which cannot be undone.
 	ending bool
 }
 
-// watchExpiry ends the session when the client's token expires. Its open calls can end before, and the
-// client is to connect again with a new token.
+// watchExpiry starts the timer that ends the session when the client's token expires. The timer fires early enough for open
+// calls to finish. The client should then reconnect with a new token.
 func (h *handler) watchExpiry() {
 	if h.expiry == nil {
 		return
@@ -44,7 +47,7 @@ func (h *handler) watchExpiry() {
 	h.scheduleExpiry()
 }
 
-// newExpiry returns nil for a session without a token.
+// newExpiry returns the expiry state for a session, or nil if identity does not expire.
 func newExpiry(identity *auth.Identity) *expiry {
 	if identity.Expires.IsZero() {
 		return nil
@@ -58,7 +61,7 @@ func (h *handler) scheduleExpiry() {
 	token := e.identity
 	left := time.Until(token.Expires)
 	lead := min(expiryLead, left/10)
-	lead += rand.N(max(lead, 1)) // the tokens of a callee and its standbys often expire together
+	lead += rand.N(max(lead, 1)) // jitter: the tokens of a callee and its standbys often expire together
 	e.timer = time.AfterFunc(left-lead, func() {
 		if h.dealer.Registered() {
 			h.expire(token)
@@ -83,7 +86,8 @@ func (h *handler) expire(token *auth.Identity) {
 	h.session.Expire(tokenExpired)
 }
 
-// beginEnd reports whether the session is to be ended for a token. No renewal succeeds afterwards.
+// beginEnd marks the session as ending, after which no renewal succeeds. It returns false, and does nothing, if token has
+// been renewed or the session is already ending.
 func (e *expiry) beginEnd(token *auth.Identity) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -102,8 +106,8 @@ func (e *expiry) stop() {
 	e.timer.Stop()
 }
 
-// identity returns the session's identity as its newest token proves it. Only the expiry and the checks for new rules
-// are to be taken from it.
+// identity returns the identity from the session's newest token. Use it only for the expiry time and for checks against
+// changed realm rules; for anything else, use session.Identity.
 func (h *handler) identity() auth.Identity {
 	if h.expiry == nil {
 		return h.session.Identity

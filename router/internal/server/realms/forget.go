@@ -4,12 +4,13 @@ import (
 	"time"
 )
 
-// ForgetEvery is how often Forget must be called. What a replica keeps for a realm goes at the second call that finds
-// the realm unused, so work that was under way has ended by then.
+// ForgetEvery is how often Forget must be called. A realm's state is dropped only by the second consecutive call that finds
+// the realm unused, so work that was in progress has ended by then.
 const ForgetEvery = time.Minute
 
-// Forget drops what is kept for realms that are not served, have no session here, and take no memory. That includes
-// realms that only other replicas have served. It returns their names. It must not run at the same time as Serve.
+// Forget drops the state of realms that are not served, have no session at this router, and use no memory budget. That
+// includes realms that only other routers have served. It returns the names of the dropped realms. It must not run
+// concurrently with Serve.
 func (r *Set) Forget() (forgotten []string) {
 	before := r.unused
 	r.unused = map[string]bool{}
@@ -32,11 +33,12 @@ func (r *Set) Forget() (forgotten []string) {
 	r.Node.ForgetMembers()
 	r.Calls.Forget()
 	r.endings.forget()
-	r.RefusedRegistrations() // drops the old ones, also if nobody asks for them
+	r.RefusedRegistrations() // called for its side effect of dropping old entries
 	return forgotten
 }
 
-// forgetRealm removes a realm, and keeps its part of the router's totals.
+// forgetRealm removes realm from the Set. It keeps the realm's counts of refused requests, so that the router's totals do
+// not fall.
 func (r *Set) forgetRealm(realm *Realm) {
 	r.forgetting.Lock()
 	defer r.forgetting.Unlock()

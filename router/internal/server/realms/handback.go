@@ -10,14 +10,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has both routers' part in the repeat of a moving session's waiting calls. Their ages travel in a mark. The
-// stopping router adds it before it unlists the session, and removes it when the successor's router has removed its own
-// entry in successorMarks.
+// When a client moves away from a stopping router, its waiting calls are handed back, and it repeats them in its new
+// session, the successor. This file has both routers' parts of that. The calls' ages, which preserve their positions in the
+// queue, travel in a mark (marks.go). The stopping router adds the mark before it removes the old session from the session
+// list. It removes the mark when the successor's router has removed its own entry in successorMarks.
 
-// handBackCalls hands back the session's calls that have reached no callee, and returns them. The client must hold its new
-// calls. A call that was declined or lost stays, and gets a moment to reach a callee.
+// handBackCalls refuses the session's calls that have reached no callee, so that the client repeats them at another router,
+// and returns their ages. The client must have stopped sending new calls. A call that a callee has declined or lost is not
+// handed back, and gets up to waitingCallsWait to reach a callee.
 func (h *handler) handBackCalls() []ages.Call {
-	// Other routers may yet return calls: at first those that were sent without a credit, and then those with the last credit.
+	// Wait twice, because other routers may still return calls to this router's queue: first the calls that were sent
+	// without a credit (permission from the callee's router), and then those sent with the last credit.
 	h.realm.Cluster.AwaitDelivery(onLeave, true)
 	calls := h.dealer.HandBackWaitingCalls(movedText)
 	if len(calls) > 0 {
@@ -32,8 +35,8 @@ func (h *handler) handBackCalls() []ages.Call {
 	return calls
 }
 
-// offerAges passes the ages of calls to the session's successor, unless several sessions claim to be that. It returns a
-// function that waits until the successor's router has them, and ends the offer.
+// offerAges publishes the ages of the handed-back calls for the successor, the client's new session, if there is exactly
+// one. The returned function waits until the successor's router has read the ages, and then withdraws them.
 func (h *handler) offerAges(calls []ages.Call, successors []wamp.ID) (end func()) {
 	if len(calls) == 0 || len(successors) != 1 {
 		return func() {}
@@ -47,7 +50,8 @@ func (h *handler) offerAges(calls []ages.Call, successors []wamp.ID) (end func()
 	}
 }
 
-// receiveAges reads what the predecessor's router has offered. It runs once, through succession.received.
+// receiveAges reads the ages of the calls that the client's previous router has handed back. It runs once, through
+// succession.received.
 func (h *handler) receiveAges() {
 	s := h.succession
 	if _, listed := h.realm.Cluster.Session(s.predecessor); listed {
@@ -64,7 +68,8 @@ func (h *handler) receiveAges() {
 	})
 }
 
-// call passes a CALL to the dealer. The first calls of a successor include the repeats of those that were handed back.
+// call passes a CALL to the dealer. In a session that has moved from a stopping router, the first calls may repeat calls
+// that were handed back there. These keep their age in the queue.
 func (h *handler) call(m *wamp.Message) {
 	s := h.succession
 	if s == nil || s.repeated || strings.HasPrefix(m.URI, "wamp.") {

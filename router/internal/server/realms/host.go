@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Host returns the receiver of what comes from other replicas.
+// Host returns the cluster.Host through which the cluster node delivers events and messages to the realms.
 func (r *Set) Host() cluster.Host { return host{r} }
 
 type host struct{ *Set }
@@ -21,7 +21,7 @@ var _ interface {
 	nodehost.ReunionObserver
 } = host{}
 
-// in calls f for a realm that was served on this replica at some time.
+// withRealm calls f with the named realm. It does nothing if the Set has no such realm.
 func (h host) in(name string, f func(*Realm)) {
 	if realm := h.Get(name); realm != nil {
 		f(realm)
@@ -39,8 +39,8 @@ func (h host) Event(name string, e *cluster.Event) cluster.Waiter {
 // Meta implements cluster.Host.
 func (h host) Meta(e *cluster.MetaEvent) { h.in(e.Realm, func(r *Realm) { r.meta.Event(e) }) }
 
-// WantsMeta reports whether Meta needs the events of a kind. It gets all of a realm that is not served here, because
-// calls may wait for some.
+// WantsMeta reports whether Meta needs a realm's meta events of the given kind. It returns true for a realm that this router
+// does not serve, because calls may be waiting for some of those events.
 func (h host) WantsMeta(name string, kind cluster.MetaKind) bool {
 	realm := h.Get(name)
 	return realm == nil || realm.meta.NeedsMetaEvents(kind)
@@ -78,10 +78,10 @@ func (h host) Changed(key cluster.ProcedureKey) {
 	h.Set.Changed(admin.ProcedureKey{Realm: key.Realm, Match: v1alpha1.MatchPolicy(key.Match.String()), URI: key.URI})
 }
 
-// ObservePeers receives the function that lists the other routers.
+// ObservePeers implements nodehost.PeerObserver. It stores live, which lists the other routers, in LivePeers.
 func (h host) ObservePeers(live func() []*registry.Member) { h.LivePeers = live }
 
-// ReceiveNote receives what another router has passed to Node.SendNote.
+// ReceiveNote implements nodehost.NoteReceiver. It passes a message from another router's Node.SendNote to Config.Notes.
 func (h host) ReceiveNote(from *registry.Member, content string) {
 	if h.Notes != nil {
 		h.Notes(from, content)

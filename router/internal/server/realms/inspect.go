@@ -5,7 +5,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 
-// EachSession calls f for the WAMP sessions of this replica.
+// EachSession calls f for each WAMP session of this router.
 func (r *Set) EachSession(f func(realm string, s *session.Session, calls *dealer.Client)) {
 	for _, h := range r.all() {
 		f(h.realm.Name, h.session, h.dealer)

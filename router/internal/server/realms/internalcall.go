@@ -10,16 +10,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// unreachable are the errors of a router when a procedure could not be called.
+// unreachable is the set of error URIs which mean that a call got no answer from a callee.
 var unreachable = map[string]bool{
 	wamp.ErrNoSuchProcedure: true, wamp.ErrNoAvailableCallee: true, wamp.ErrCanceled: true,
 	wamp.ErrNetworkFailure: true, wamp.ErrTimeout: true, wamp.ErrUnavailable: true,
 }
 
-// CallInternal implements auth.Caller: it calls an authenticator or authorizer, on any replica.
+// CallInternal implements auth.Caller: it calls an authenticator or authorizer, which may be connected to any router.
 func (r *Set) CallInternal(ctx context.Context, realm, procedure string, args []any, kwargs map[string]any) ([]any, map[string]any, error) {
 	found := r.Get(realm)
-	if found == nil || found.Access.Load() == nil { // it needs no grant, and other replicas may still have its callees
+	// An internal call skips the permission check, and other routers may still have callees in a deleted realm.
+	if found == nil || found.Access.Load() == nil {
 		return nil, nil, fmt.Errorf("%w: the realm is not served", auth.ErrUnreachable)
 	}
 	answer, more, err := found.Dealer.CallInternal(ctx, procedure, args, kwargs)

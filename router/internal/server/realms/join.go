@@ -36,18 +36,19 @@ func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wam
 	return h, nil
 }
 
-// enter admits or refuses a session; elsewhere is how many sessions its principal has on other
-// replicas. succeeds may be nil.
+// enter checks the limits, and creates the handler of a new session or returns a refusal. elsewhere is the number of the
+// principal's sessions at other routers. succeeds is nil unless the session replaces one at a stopping router.
 func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, elsewhere int, hello *session.Hello, succeeds *succession) (*handler, *session.Refusal) {
 	most, counted := r.Limits.SessionsPerPrincipal, identity.Method != auth.Anonymous
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch rules := in.Access.Load(); {
-	case r.Refusing.Load(): // the drain has already listed the sessions, and would end the calls of later ones
+	// SendAway has already collected its sessions, so the drain would cut off the calls of a later session.
+	case r.Refusing.Load():
 		return nil, session.Stopping()
 	case rules == nil:
 		return nil, NoSuchRealm(in.Name)
-	case !rules.StillAdmits(identity): // the credentials were replaced in the meantime
+	case !rules.StillAdmits(identity): // the realm's credentials have changed during the log-in
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "these credentials are no longer accepted"}
 	}
 	replaces := succeeds != nil && succeeds.first && !in.moves.succeeded[succeeds.predecessor]
@@ -84,9 +85,9 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	return h, nil
 }
 
-// elsewhere returns how many sessions a principal has on other replicas, up to the maximum.
-// Anonymous sessions do not count, whatever name an authenticator gave them. Nor does the predecessor of the new
-// session, if its replica stops. A second successor has the first one counted against it.
+// sessionsElsewhere returns how many sessions a principal has at other routers. It stops counting when it reaches limit. It
+// skips anonymous sessions, whatever authid an authenticator gave them. It also skips the session at a stopping router that
+// the new session replaces, but counts any earlier replacement of that session.
 func (r *Set) elsewhere(in *Realm, authID string, most int, succeeds *succession) (n int) {
 	count := func(info *cluster.SessionInfo) bool {
 		succeeded := succeeds != nil && info.Session == succeeds.predecessor
@@ -95,7 +96,9 @@ func (r *Set) elsewhere(in *Realm, authID string, most int, succeeds *succession
 		}
 		return n < most
 	}
-	r.marks(in, waitingMarks).SessionsOf(authID, count) // first, since a successor is listed before its mark is removed
+	// Count the marks first: a moving session is added to the session list before its mark is removed, so this order cannot
+	// miss it.
+	r.marks(in, waitingMarks).SessionsOf(authID, count)
 	in.Cluster.SessionsOf(authID, count)
 	return n
 }
@@ -126,8 +129,8 @@ func (r *Set) leave(h *handler) {
 	r.past.add(h)
 }
 
-// newSessionID returns id, or a random id when a session on this replica has it. Ids are random
-// over 53 bits, so two sessions in the cluster share one about once in 2^53 / sessions.
+// newSessionID returns id or, if id is taken at this router, a free random ID. Other routers are not asked: IDs have 53
+// random bits, so the chance that a new ID collides is about sessions / 2^53.
 func newSessionID(id wamp.ID, taken func(wamp.ID) bool) wamp.ID {
 	for taken(id) {
 		id = wamp.RandomID()

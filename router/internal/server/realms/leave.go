@@ -2,8 +2,8 @@ package realms
 
 import "sync"
 
-// Leave announces in all realms that this replica publishes no more events. Without it, the other replicas
-// treat its end as a crash and send gap notices.
+// Leave announces in all realms that this router publishes no more events. Without that, the other routers would treat its
+// exit as a crash, and tell subscribers that events may be missing.
 func (r *Set) Leave() {
 	var all sync.WaitGroup
 	for realm := range r.All {

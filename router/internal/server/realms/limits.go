@@ -10,11 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Limits are those of sessions; the transport has its own.
+// Limits holds the limits that apply to sessions. The limits of connections are in transport.Config.
 type Limits struct {
-	// Memory is that of all clients together.
+	// Memory is the memory budget of all clients together.
 	Memory *budget.Budget
-	// Realms has the memory of each realm, which replaces that in Dealer and Broker.
+	// Realms holds the memory budgets of each realm, which override the budgets in Dealer and Broker.
 	Realms               *budget.Realms
 	URIs                 wamp.URILimits
 	Dealer               dealer.Limits
@@ -43,7 +43,7 @@ func NewLimits(l *v1alpha1.RouterLimits, memory *budget.Budget) Limits {
 	}
 }
 
-// uriLimits bounds the URIs that clients send.
+// uriLimits returns the configured limits for the URIs that clients send, or their defaults.
 func uriLimits(l *v1alpha1.RouterLimits) wamp.URILimits {
 	return wamp.URILimits{Length: given(l.URILength, 4096), Components: given(l.URIComponents, 128)}
 }
@@ -55,7 +55,7 @@ func given(value *int32, standard int) int {
 	return int(*value)
 }
 
-// unlimited is given for limits of which 0 is no limit and not the default.
+// limitOrMax is like valueOr, but returns math.MaxInt for 0, which means no limit in the configuration.
 func unlimited(value *int32, standard int) int {
 	if n := given(value, standard); n > 0 {
 		return n
@@ -63,6 +63,6 @@ func unlimited(value *int32, standard int) int {
 	return math.MaxInt
 }
 
-// CallsLimit returns the part of the router's memory for calls. The rest is for other purposes, such
-// as the registration of a callee that the calls wait for.
+// CallsLimit returns how many bytes of the router's memory budget calls may use. The rest stays free for other purposes,
+// such as registering the callee that the calls are waiting for.
 func CallsLimit(memory *budget.Budget) int64 { return memory.Limit() / 4 * 3 }

@@ -12,37 +12,41 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A web application logs a user out in two steps: it invalidates the cookie, and then calls wamp.session.kill_by_authid or
-// a relative. That procedure searches the list of sessions, which lacks a page whose authenticator has read the cookie just
-// before. But every router also gets the kill as a broker.Eviction:
+// A web application logs a user out in two steps: it invalidates the cookie, and then calls wamp.session.kill_by_authid or a
+// similar procedure. That procedure searches the session list. It misses a client that is still logging in, and whose cookie
+// the authenticator read just before the invalidation. But every router also receives the kill as a broker.Eviction:
 //
-//   - If it arrives before the authenticator's answer, package login asks once more. It must not refuse the client, whose
-//     cookie may be that of another device. Kills during the second call do not count, because an authenticator that allows
-//     one session for each user kills at every call.
-//   - If it arrives later, it ends the session, as if that had been in the list.
+//   - If the kill arrives before the authenticator's answer, package login calls the authenticator again. It must not simply
+//     refuse the client, whose cookie may belong to another device. Kills during the second call are ignored, because an
+//     authenticator that allows one session for each user kills at every call.
+//   - If the kill arrives later, it ends the session as if that had been in the list.
 
-// logouts applies kills to the clients that log in by a session cookie.
+// logouts applies wamp.session.kill_by_authid and similar calls to clients that log in with a session cookie, even during
+// the log-in.
 type logouts struct {
-	// last is never nil. It changes with mu held.
+	// last is the tail of the linked list of kills, and is never nil. It is written with mu held.
 	last atomic.Pointer[KillMark]
 
 	mu sync.Mutex
-	// sessions has the open sessions that a cookie has admitted. Thousands of guests can share one authid.
+	// sessions maps a realm and authid to its open sessions that logged in with a cookie. The value is a set, because
+	// thousands of guests can share one authid.
 	sessions map[principalKey]map[*handler]struct{}
 }
 
-// KillMark is a place in the sequence of kills that this router has got. The sequence is linked only forward, so a kill
-// takes memory only while a log-in holds an earlier mark.
+// KillMark is a position in the sequence of session kills that this router has received. The sequence is linked only
+// forward, so a kill uses memory only while a log-in holds an earlier mark.
 type KillMark struct {
 	realm string
 	kill  broker.Eviction
 	next  atomic.Pointer[KillMark]
 }
 
-// MarkKills returns the place after the last kill.
+// MarkKills returns the current end of the sequence of session kills. KillMark.LaterKill finds the kills that arrive
+// afterwards.
 func (r *Set) MarkKills() *KillMark { return r.logouts.last.Load() }
 
-// LaterKill returns the first kill after the mark that selects a client of a realm, if there is one.
+// LaterKill returns the first session kill after m that applies to the client who in realm, and reports whether there is
+// one.
 func (m *KillMark) LaterKill(realm string, who *auth.Identity) (broker.Eviction, bool) {
 	for at := m.next.Load(); at != nil; at = at.next.Load() {
 		if at.realm == realm && cmp.Or(at.kill.AuthID, who.AuthID) == who.AuthID && cmp.Or(at.kill.AuthRole, who.Role.Name) == who.Role.Name {
@@ -52,7 +56,8 @@ func (m *KillMark) LaterKill(realm string, who *auth.Identity) (broker.Eviction,
 	return broker.Eviction{}, false
 }
 
-// AddCookieSession applies all kills after a mark to a session that has just joined by a cookie.
+// AddCookieSession tracks s, which has just logged in with a cookie, so that session kills reach it. It ends s if a kill
+// after the mark since applies to it.
 func (r *Set) AddCookieSession(s *session.Session, since *KillMark) {
 	r.mu.Lock()
 	h := r.handlers[s.ID]
@@ -78,7 +83,7 @@ func (l *logouts) add(h *handler) {
 	l.sessions[key][h] = struct{}{}
 }
 
-// remove undoes add, if that was called.
+// remove stops tracking the session of h. It does nothing for a session that was never added.
 func (l *logouts) remove(h *handler) {
 	key := principalKey{h.realm.Name, h.session.Identity.AuthID}
 	l.mu.Lock()
@@ -89,12 +94,12 @@ func (l *logouts) remove(h *handler) {
 	}
 }
 
-// apply records a kill for the log-ins under way, and ends the sessions that it selects. It does not block.
+// apply records a session kill for the log-ins in progress, and ends the cookie sessions that it selects. It does not block.
 func (l *logouts) apply(realm string, kill broker.Eviction) {
-	if kill.Session != 0 { // the killer has found that session
+	if kill.Session != 0 { // a kill by session ID cannot concern a log-in in progress
 		return
 	}
-	kill.AuthID = strings.Clone(kill.AuthID) // they are in the buffer of an event
+	kill.AuthID = strings.Clone(kill.AuthID) // the strings point into the buffer of an event
 	kill.AuthRole = strings.Clone(kill.AuthRole)
 	mark := &KillMark{realm: realm, kill: kill}
 	l.mu.Lock()
@@ -119,7 +124,8 @@ func (l *logouts) apply(realm string, kill broker.Eviction) {
 	}
 }
 
-// logOut ends a session that a kill selects, unless it is the killer's partner in a move.
+// logOut ends the session because of kill. It spares the session if the same client sent the kill from its other session
+// during a move between routers.
 func (h *handler) logOut(kill broker.Eviction) {
 	m := &h.realm.moves
 	m.mu.Lock()

@@ -11,23 +11,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// reportedDelay is how long a call must have kept a job idle to be reported.
+// reportedDelay is how long an invocation must delay the handover of a job before the delay is reported.
 const reportedDelay = 3 * time.Second
 
 const endlessStreamText = "the stream was ended because the router ends the session of its callee: open it again"
 
-// leavingCallee applies duringHandover to a session that is to end. Calls with End do not keep the session. Beside calls with
-// Overlap a standby takes over, since the session cannot return before they have finished. A job is never idle for the sake of
-// an endless stream, which the deadline would end anyway.
+// leavingCallee is a departure.Session that applies the setting duringHandover to the invocations of a closing session.
+// Invocations with End do not delay the close. Long invocations with Overlap make a standby take over, since the client
+// cannot reconnect before they finish. If the session has a job, endless streams do not delay the close either: the job
+// would be idle meanwhile, and the deadline would end them anyway.
 type leavingCallee struct {
 	departure.Session
 	handler *handler
-	// endlessAge is the age from which on a stream counts as endless.
+	// endlessAge is the age at which a streaming call is assumed never to finish.
 	endlessAge time.Duration
 	since      time.Time
 	handsOver  bool
 	reported   map[longcalls.Procedure]bool
-	// ending and endless are the invocations that do not keep the session, as of the last review.
+	// ending and endless are the IDs of the invocations that do not delay the close: those with duringHandover: End, and
+	// endless streams. review updates both.
 	ending, endless map[wamp.ID]bool
 }
 
@@ -40,7 +42,8 @@ func (h *handler) newLeavingCallee(s departure.Session, deadline time.Time) *lea
 	return l
 }
 
-// review looks at the open invocations.
+// review updates ending and endless from the open invocations. It starts a handover to a standby if a long invocation has
+// duringHandover: Overlap.
 func (l *leavingCallee) review() {
 	h := l.handler
 	work := h.dealer.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Time{})
@@ -58,7 +61,8 @@ func (l *leavingCallee) review() {
 	}
 }
 
-// reportDelays reports each procedure once whose calls keep the job idle, or whose streams are ended.
+// reportDelays reports, once per procedure, the calls that have delayed the job's handover for reportedDelay, and the
+// endless streams that will be ended.
 func (l *leavingCallee) reportDelays(calls []longcalls.Call) {
 	for _, call := range calls {
 		delays := min(call.Age, time.Since(l.since)) >= reportedDelay
@@ -75,7 +79,7 @@ func (l *leavingCallee) Open() (calls, invocations int) {
 	if invocations == 0 {
 		return calls, 0
 	}
-	forgotten := l.handler.dealer.ForgetOldCalls() // afterwards, so that an invocation that ends in between still counts
+	forgotten := l.handler.dealer.ForgetOldCalls() // after Open, so that an invocation that ends in between still counts as open
 	l.review()
 	return calls, max(invocations-forgotten-len(l.ending)-len(l.endless), 0)
 }
@@ -92,8 +96,8 @@ func (l *leavingCallee) Workloads() map[wamp.ID]departure.Workload {
 	return all
 }
 
-// endCalls ends the invocations that have not kept the session. Its registrations must be paused, so that callers who
-// call again reach the next session.
+// endCalls ends the invocations with duringHandover: End, and the endless streams. The session's registrations must be
+// paused, so that callers who retry reach the callee's next session.
 func (l *leavingCallee) endCalls() {
 	l.Open()
 	l.handler.dealer.EndStreams(slices.Sorted(maps.Keys(l.ending)), contract.EndedByPolicy)

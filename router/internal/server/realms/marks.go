@@ -7,46 +7,50 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// During a move, other routers need facts about sessions that clients must not see. A mark is such a fact: a key with a
-// session id. It travels as the record of a session in a realm whose name is no URI, so no client can join or list that
-// realm. Routers of every release replicate such records, and drop them when their router is lost.
+// While a client moves between routers, other routers need facts about its sessions that clients must not see. A mark is
+// such a fact: a key paired with a session ID. It is stored as a session record in a hidden realm, whose name is not a valid
+// URI, so no client can join or list that realm. Routers of every release replicate session records, and drop them when the
+// router that wrote them is lost.
 
-// markKind is appended to the name of a realm to name the realm of its marks.
+// markKind is a suffix for a realm's name. Together they name the hidden realm that stores one kind of marks, the replicated
+// records about moving sessions.
 type markKind string
 
 const (
-	// waitingMarks have the authid of each successor that is not listed yet. They count toward the limits of sessions.
+	// waitingMarks record, by authid, each new session of a moving client that is not in the session list yet. They count
+	// toward the limits of sessions.
 	waitingMarks markKind = " waiting"
-	// successorMarks have the id of a predecessor, and name its successor.
+	// successorMarks map the ID of a moving client's old session to the ID of its new session.
 	successorMarks markKind = " successors"
-	// movingMarks have the id of each session in moves.sessions.
+	// movingMarks record the ID of each session in moves.sessions, so that other routers can tell that the session is open.
 	movingMarks markKind = " moving"
-	// ageMarks have the id of a successor, and as their details the ages of the calls that it is to repeat.
+	// ageMarks map the ID of a moving client's new session to the ages of the calls that it will repeat.
 	ageMarks markKind = " ages"
 )
 
 func markKey(session wamp.ID) string { return strconv.FormatUint(uint64(session), 10) }
 
-// marks returns the list that has one kind of marks of a realm.
+// marks returns the hidden realm that stores one kind of marks for the realm in. Marks are replicated records about moving
+// sessions.
 func (r *Set) marks(in *Realm, kind markKind) *cluster.Realm {
 	name := in.Name + string(kind)
-	r.CountList(name, 0) // Forget drops the handles of the realms that have been counted
+	r.CountList(name, 0) // creates a memory budget, by which Forget later finds this realm
 	return r.Node.Realm(name)
 }
 
-// mark adds a mark that names the session, and returns the function that removes it.
+// mark publishes to all routers a record that maps key to this session's ID. The returned function removes the record.
 func (h *handler) mark(kind markKind, key string) (remove func()) {
 	return h.markWith(kind, key, nil)
 }
 
-// markWith is mark with details, which are a CBOR dictionary.
+// markWith is like mark, but attaches details, a CBOR dictionary, to the record.
 func (h *handler) markWith(kind markKind, key string, details []byte) (remove func()) {
 	id := wamp.RandomID()
 	h.set.marks(h.realm, kind).Joined(&cluster.SessionInfo{Session: id, AuthID: key, AuthRole: markKey(h.session.ID), Details: string(details)})
 	return func() { h.set.Node.CloseSession(id) }
 }
 
-// marked returns the sessions that the marks with a key name.
+// marked returns the IDs of the sessions, at any router, that have published a record of kind under key with handler.mark.
 func (r *Set) marked(in *Realm, kind markKind, key string) (sessions []wamp.ID) {
 	r.marks(in, kind).SessionsOf(key, func(mark *cluster.SessionInfo) bool {
 		if id, err := strconv.ParseUint(mark.AuthRole, 10, 64); err == nil {

@@ -8,15 +8,16 @@ import (
 )
 
 const (
-	// minorityEvery is how often a replica looks for sessions that it cannot serve without a majority. Each is sent
-	// away at the look after the one that found it, so that its last answers arrive, and a short split ends none.
+	// minorityEvery is how often a router checks for sessions that it cannot serve without a majority. A session is closed
+	// one check after it was found, so that its last answers arrive, and so that a short split closes no session.
 	minorityEvery = 500 * time.Millisecond
 
 	minorityGoodbye = "this router cannot reach more than half of the routers: connect again to reach another one"
 )
 
-// WatchMinority sends sessions away while the replica is in the minority, until the replica closes: the callees of
-// exclusive procedures, and callers that it had to refuse. Both can work only at the majority. All others stay.
+// WatchMinority runs until the router closes. While the router is in the minority of a split, it tells two kinds of clients
+// to reconnect: callees of exclusive procedures, and callers whose calls it had to refuse. Both can work only on the
+// majority's side. All other sessions stay.
 func (r *Set) WatchMinority() {
 	ticker := time.NewTicker(minorityEvery)
 	defer ticker.Stop()
@@ -31,7 +32,8 @@ func (r *Set) WatchMinority() {
 	}
 }
 
-// sendToMajority sends the sessions away that are due, and returns those that are due next.
+// sendToMajority tells the sessions in due to reconnect, if the router is still in the minority of a split. It returns the
+// sessions for the next call to close.
 func (r *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	var refused []wamp.ID
 	for realm := range r.All {
@@ -58,7 +60,8 @@ func (r *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	return next
 }
 
-// noteExclusiveInMinority has a session sent away that wants to register an exclusive procedure in the minority.
+// noteExclusiveInMinority marks the session for WatchMinority to close, if register is for an exclusive procedure and the
+// router is in the minority of a split.
 func (h *handler) noteExclusiveInMinority(register *wamp.Message) {
 	if !h.set.Node.Minority() {
 		return

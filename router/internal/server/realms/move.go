@@ -16,49 +16,55 @@ import (
 // This file has the stopping router's side of the protocol that package move describes.
 
 const (
-	// noticeAfter is how long the router waits for a session's open calls before it offers a move. Short calls end within
-	// that time, and their client simply reconnects.
+	// noticeAfter is how long a stopping router waits for a session's open calls before it asks the client to move to
+	// another router. Short calls end within that time, and their client simply reconnects.
 	noticeAfter = 250 * time.Millisecond
-	// successorWait is how long after the notice no call is held, since the client's next step would wait behind it.
+	// successorWait is how long the router avoids holding back a session's new calls after asking the client to move. The
+	// client's call of move.PrepareProcedure would queue behind a held call.
 	successorWait = time.Second
-	// waitingCallsWait is how long a move waits for calls that have no callee. Later calls may overtake them then (P7).
+	// waitingCallsWait is how long a session's move to another router waits for its queued calls to reach a callee. After
+	// that, later calls may overtake them (P7 in docs/guarantees.md).
 	waitingCallsWait = time.Second
-	// otherRoutersWait is how long a move waits for other routers to report the successor and to get on_leave.
+	// otherRoutersWait is how long a session's move waits for other routers to report the client's new session, and to
+	// receive on_leave for the old session.
 	otherRoutersWait = time.Second
-	// lastStepWait is how long a move may take after it was prepared.
+	// lastStepWait is how long the router waits for a move to finish after it has answered move.PrepareProcedure.
 	lastStepWait = 3 * time.Second
 )
 
 const movedText = "this session has moved to another router: repeat the request in its successor"
 
-// moveState is that of a session which has got the notice.
+// moveState tracks the steps of a client that the router has asked to move to another router.
 type moveState struct {
 	// prepare is the request id of the client's call of move.PrepareProcedure, or 0 before that call.
 	prepare atomic.Uint64
-	// prepared is set before that call is answered.
+	// prepared is set just before the call of move.PrepareProcedure is answered.
 	prepared atomic.Bool
-	// begun is set by the call of move.Procedure. It belongs to the goroutine that reads the connection.
+	// begun is true once the client has called move.Procedure. Only the goroutine that reads the connection uses it.
 	begun bool
-	// done is closed when that call is answered, and the router of the successor needs nothing more from this one.
+	// done is closed when the call of move.Procedure is answered, and the client's new router needs nothing more from this
+	// router.
 	done chan struct{}
 }
 
-// mover is a departure.Session that can end with open calls once its client has a successor. These are the session's own
-// calls, and its invocations with duringHandover: Overlap.
+// mover is a departure.Session that lets the client move to another router. Once the client has opened a session there, two
+// kinds of open calls no longer delay the departure: the client's own calls, and its invocations with duringHandover:
+// Overlap.
 type mover struct {
 	departure.Session
 	handler *handler
-	// noticeAt is when the notice is due, and lastStart is the latest time for a move. Calls that are held after that
-	// would be cut by the deadline if they were released.
+	// noticeAt is the earliest time at which the client is asked to move, and lastStart the latest time at which a move may
+	// begin. A later move would release held calls that the drain's deadline then cuts off.
 	noticeAt, lastStart time.Time
 
-	state     *moveState // nil before the notice
+	state     *moveState // nil until the client is asked to move
 	noticedAt time.Time
-	// ready reports that the last Open has left out the session's calls.
+	// ready is true if the last call of Open found that the move can begin, and so reported no open calls.
 	ready bool
 }
 
-// newMover returns a departure.Session that offers a move, if the router stops and both client and realm allow moves.
+// newMover wraps s in a departure.Session that asks the client to move to another router. It asks only if this router stops,
+// and both the client and the realm allow moves.
 func (h *handler) newMover(s departure.Session, deadline time.Time) *mover {
 	m := &mover{Session: s, handler: h}
 	if h.moves && h.set.Refusing.Load() && !h.realm.moves.disabled.Load() {
@@ -68,7 +74,7 @@ func (h *handler) newMover(s departure.Session, deadline time.Time) *mover {
 	return m
 }
 
-// Open implements departure.Session, and sends the notice when that is due.
+// Open implements departure.Session. It also asks the client to move if calls are still open at noticeAt.
 func (m *mover) Open() (calls, invocations int) {
 	calls, invocations = m.Session.Open()
 	now := time.Now()
@@ -76,7 +82,7 @@ func (m *mover) Open() (calls, invocations int) {
 	if calls+invocations == 0 || now.Before(m.noticeAt) || !now.Before(m.lastStart) {
 		return calls, invocations
 	}
-	overlapping := len(m.overlapping()) // afterwards, so that an invocation that ends in between still counts
+	overlapping := len(m.overlapping()) // after Open, so that an invocation that ends in between still counts as open
 	if calls+overlapping == 0 {
 		return calls, invocations
 	}
@@ -93,11 +99,12 @@ func (m *mover) Open() (calls, invocations int) {
 	return 0, 0
 }
 
-// canMove reports whether the client has a successor, and only invocations can still delay its move.
+// canMove reports whether the client has opened its new session at another router, and only invocations can still delay the
+// move.
 //
-// Unless the client repeats calls in order, a waiting call delays the move, since it might be refused at the deadline and
-// repeated after the successor's calls. A call whose wait spec.queue ends earlier does not, because the caller of an overloaded
-// pool always has such calls; see endWaits.
+// Unless the client repeats calls in order, a queued call delays the move: it might be refused at the deadline, and then be
+// repeated after the new session's calls. The exception is a call that spec.queue times out before lastStart, because the
+// caller of an overloaded pool always has such calls; see endWaits.
 func (m *mover) canMove() bool {
 	if m.state == nil || m.state.prepare.Load() == 0 || !time.Now().Before(m.lastStart) {
 		return false
@@ -105,8 +112,8 @@ func (m *mover) canMove() bool {
 	return m.handler.session.Has(session.CallerOrderedRepeats) || !m.handler.dealer.CallsWaitUntil(m.lastStart)
 }
 
-// overlapping returns the invocations that may finish in this session while the successor gets new ones. A session with a
-// limit of concurrency has none, because the two sessions together would exceed that limit.
+// overlapping returns the invocations that may finish in this session while the client's new session already gets calls. It
+// returns nil for a callee with a concurrency limit, because the two sessions together would exceed that limit.
 func (m *mover) overlapping() []wamp.ID {
 	if !m.handler.session.Has(session.CalleeOverlappingMoves) {
 		return nil
@@ -124,8 +131,8 @@ func (m *mover) overlapping() []wamp.ID {
 	return open
 }
 
-// Workloads implements departure.Session. It leaves out the invocations that do not delay the move, since a departure
-// does not pause short calls while it sees a long one.
+// Workloads implements departure.Session. It omits the invocations that do not delay the move, because package departure
+// does not pause registrations with short calls while a long invocation is open.
 func (m *mover) Workloads() map[wamp.ID]departure.Workload {
 	all := m.Session.Workloads()
 	if !m.canMove() {
@@ -154,18 +161,18 @@ func (m *mover) Hold(held bool) {
 
 func (m *mover) notify(now time.Time) {
 	m.state = &moveState{done: make(chan struct{})}
-	if !m.handler.move.CompareAndSwap(nil, m.state) { // the session's token expires at the same time
+	if !m.handler.move.CompareAndSwap(nil, m.state) { // the token's expiry is closing the session concurrently
 		return
 	}
 	m.noticedAt = now
 	m.Session.Hold(false)
 	s := m.handler.session
 	details := wamp.MustDict(s.Format(), map[string]any{"topic": move.NoticeTopic})
-	_ = s.Send(&wamp.Message{Type: wamp.Event, ID: move.NoticeSubscription, Publication: 1, Dict: details}) // without the notice, the client stays
+	_ = s.Send(&wamp.Message{Type: wamp.Event, ID: move.NoticeSubscription, Publication: 1, Dict: details}) // if this fails, the client simply does not move
 }
 
-// complete is called when the departure is over. If the client is to move, it returns when the open calls are answered, or
-// when ctx ends.
+// complete performs the last steps of the move, after package departure has found that the session may end. It returns when
+// the session's open calls are answered, or when ctx ends. It does nothing if the client does not move.
 func (m *mover) complete(ctx context.Context, deadline time.Time) {
 	if !m.ready {
 		return
@@ -184,8 +191,8 @@ func (m *mover) complete(ctx context.Context, deadline time.Time) {
 	poll(ctx, func() bool { return rest.Step(time.Now()) })
 }
 
-// handleMove handles the steps of a move, and refuses the requests that follow the last one. It reports false for all
-// other messages.
+// handleMove handles the calls of move.PrepareProcedure and move.Procedure, and refuses new requests after the latter. It
+// reports whether it has handled m.
 func (h *handler) handleMove(state *moveState, m *wamp.Message) bool {
 	isCall := m.Type == wamp.Call && !h.session.Continues()
 	switch {
@@ -222,8 +229,8 @@ func (h *handler) takeStep(state *moveState, m *wamp.Message) {
 	}
 }
 
-// moveOut ends all of the session but its open calls and invocations. It returns when no request of the successor can
-// overtake one of this session. The result is that of offerAges.
+// moveOut removes the session from the realm, but leaves its open calls and invocations running. It returns when no request
+// of the client's new session can overtake a request of this session. endOffer is the function that offerAges returned.
 func (h *handler) moveOut() (endOffer func()) {
 	h.session.Via().BeforeWait()
 	var handedBack []ages.Call
@@ -250,8 +257,9 @@ func (h *handler) moveOut() (endOffer func()) {
 	return endOffer
 }
 
-// endWaits waits a moment for the session's calls to reach a callee. It then refuses those whose wait spec.queue limits,
-// since they would arrive after on_leave (P7). To wait longer would hold up all other requests of the client.
+// endWaits waits up to waitingCallsWait for the session's queued calls to reach a callee. It then refuses the remaining
+// calls whose wait spec.queue limits, since they would arrive after on_leave (P7 in docs/guarantees.md). A longer wait would
+// hold up all other requests of the client.
 func (h *handler) endWaits() {
 	ctx, cancel := context.WithTimeout(h.session.Context(), waitingCallsWait)
 	defer cancel()
@@ -259,7 +267,8 @@ func (h *handler) endWaits() {
 	h.dealer.RefuseLimitedWaits(movedText)
 }
 
-// successors returns the sessions that have joined to replace this one. Routers before 0.8.0 do not report theirs.
+// successors returns the IDs of the sessions at other routers that have joined to replace this session. Routers before 0.8.0
+// do not report such sessions.
 func (h *handler) successors(ctx context.Context) []wamp.ID {
 	key := markKey(h.session.ID)
 	if found := h.set.marked(h.realm, successorMarks, key); len(found) > 0 {
@@ -269,7 +278,8 @@ func (h *handler) successors(ctx context.Context) []wamp.ID {
 	return h.set.marked(h.realm, successorMarks, key)
 }
 
-// awaitOnLeave waits until subscribers have the on_leave of the session, so that the successor's on_join follows it.
+// awaitOnLeave waits until the session's on_leave event has reached its subscribers, so that it precedes on_join of the
+// client's new session.
 func (h *handler) awaitOnLeave(ctx context.Context) {
 	if !h.realm.subscribed(onLeave) {
 		return

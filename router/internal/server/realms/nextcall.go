@@ -7,29 +7,33 @@ import (
 )
 
 const (
-	// nextCallWait is the longest wait for another call after the last answer. Only a slow client, or one that cannot be
-	// pinged, needs all of it.
+	// nextCallWait is the longest time that a closing session stays open after its last answer, in case the client sends
+	// another call. Only a slow client, or one that cannot be pinged, needs all of it.
 	nextCallWait = 200 * time.Millisecond
-	// reactionTime is the wait after the pong, which a library may send before the program has seen the answer.
+	// reactionTime is how long a closing session stays open after the client's pong. A library may send the pong before its
+	// program has seen the preceding answer and made the next call.
 	reactionTime = 20 * time.Millisecond
 )
 
-// nextCall delays the end of a session that has just got an answer. Many programs send their next call at that moment, and
-// some libraries never end a call that crosses the close of their connection. A call that arrives in time is refused instead.
+// nextCall delays closing a session that has just received an answer. Many programs send their next call at that moment, and
+// some libraries never complete a call that is in flight when the connection closes. A call that arrives during the delay
+// gets an error instead.
 //
-// The wait lasts about a round trip. A longer one would also refuse the call of a program that pauses between its calls, and
-// that would otherwise make this call in its next session.
+// The delay lasts about one round trip. With a longer delay, the router would also refuse the next call of a program that
+// pauses between calls, although that call could succeed in the next session.
 //
-// The session keeps its paused registrations meanwhile, so the wait uses up neither hold nor returnWithin.
+// The session keeps its paused registrations meanwhile, so the delay does not count against spec.hold or
+// failover.returnWithin.
 type nextCall struct {
 	session retiring
-	// until is the end of the wait. It is at most nextCallWait after the session was last seen with an open call.
+	// until is when the router stops waiting for another call. It is at most nextCallWait after the session was last seen
+	// with an open call.
 	until time.Time
 	// pinged is true if a ping was sent since the session was last seen with an open call.
 	pinged bool
 }
 
-// observe records whether the session has an open call. It has to be called before each step of the departure.
+// observe restarts the wait if the session has an open call. Call it before each departure.Departure.Step.
 func (n *nextCall) observe(now time.Time) {
 	if calls, _ := n.session.Open(); calls > 0 {
 		n.until = now.Add(nextCallWait)
@@ -37,8 +41,8 @@ func (n *nextCall) observe(now time.Time) {
 	}
 }
 
-// expected reports whether the session should stay for another call. The session must have no open call, and its new calls
-// must be held, so that no answer follows the ping.
+// expected reports whether the session should stay open because the client may be about to send another call. The session
+// must have no open call, and its new calls must be held back, so that no answer follows the ping that expected sends.
 func (n *nextCall) expected(now time.Time) bool {
 	h := n.session.handler
 	if h.session.RepeatsCalls() || h.moves || !h.session.Open() {

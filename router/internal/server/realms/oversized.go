@@ -8,12 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Oversized fails the call whose answer is above the size limit, before the session ends. The next callee would
-// give the same answer, so the call does not count as lost, and is not sent again.
+// Oversized fails the call whose answer from this callee exceeds the size limit, before the session is closed. Otherwise the
+// call would count as lost and be retried, although the next callee would give the same answer.
 func (h *handler) Oversized(message *sizelimit.Error) {
 	format := h.session.Format()
 	request, readable := message.Invocation(format)
-	if !readable { // it is taken for the answer to the only open invocation
+	if !readable { // if only one invocation is open, assume that the message answers it
 		open := h.dealer.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Now())
 		ids := slices.Concat(open.Ending, open.Overlapping)
 		if !open.Done() {

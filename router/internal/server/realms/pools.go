@@ -7,15 +7,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 )
 
-// realmPools has the declarations of one realm that have settings for overload.
+// realmPools maps the declared procedures of one realm to their overload settings, such as spec.queue. It omits procedures
+// without any.
 type realmPools map[cluster.ProcedureKey]declaredPool
 
-// declaredPool has the settings of a declaration, and those of the procedures that it covers.
+// declaredPool holds the overload settings of a declared procedure and, for a service's pattern, the settings of the
+// procedures that match it.
 type declaredPool struct {
 	own, covered callsettings.Pool
 }
 
-// declarePools applies the settings for overload to the callees of each realm in which they have changed.
+// declarePools applies changed overload settings, such as spec.queue, to the callees of the affected realms.
 func (r *Set) declarePools(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	byRealm := map[string]realmPools{}
 	for key, d := range declared {

@@ -2,8 +2,8 @@ package realms
 
 import "github.com/wamp-operator/wamp-operator/router/meta"
 
-// The calls and events of a session arrive between its on_join and its on_leave. That costs round trips
-// between replicas, so it is ensured only while these topics have subscribers.
+// The calls and events of a session arrive between its on_join and its on_leave. That order costs round trips between
+// routers, so it is enforced only while these topics have subscribers.
 const (
 	onJoin  = "wamp.session.on_join"
 	onLeave = "wamp.session.on_leave"
@@ -13,7 +13,7 @@ func (r *Realm) subscribed(topic string) bool {
 	return r.Broker.HasSubscribers(topic) || r.Cluster.SubscribedElsewhere(topic)
 }
 
-// list adds the session to the lists of the cluster.
+// list adds the session to the cluster's session list, which publishes on_join.
 func (h *handler) list() {
 	if h.set.limitsCount(h.session) {
 		h.realm.Cluster.Joined(meta.Info(h.session))
@@ -26,8 +26,9 @@ func (h *handler) list() {
 	}
 }
 
-// unlist removes the session from all lists, and calls endCalls when no further call is routed to it.
-// Its subscriptions end first: otherwise the client could get the event that it left before its GOODBYE.
+// unlist removes the session, its subscriptions and its registrations from the cluster. It calls endCalls as soon as no
+// further call is routed to the session. The subscriptions end first: otherwise the client could receive its own on_leave
+// before GOODBYE.
 func (h *handler) unlist(endCalls func()) {
 	h.endSuccession()
 	h.broker.EndSubscriptions()
@@ -41,7 +42,7 @@ func (h *handler) unlist(endCalls func()) {
 	}
 	h.set.Node.UnregisterAll(h.session.ID)
 	endCalls()
-	_, failed := h.dealer.Answered() // a call that ended without its callee may still be on its way
+	_, failed := h.dealer.Answered() // a failed call may still be in transit to its callee
 	h.realm.Cluster.AwaitDelivery(onLeave, failed > 0 || h.OpenCalls() > 0)
 	h.set.Node.CloseSession(h.session.ID)
 }

@@ -19,7 +19,8 @@ func (r *Set) RateExempt(s *session.Session) bool {
 // RateExempt implements contract.RatePolicy.
 func (h *handler) RateExempt() bool { return h.set.RateExempt(h.session) }
 
-// WarnOfRate implements contract.RatePolicy. Only callees are logged, because their delay fails the calls of others.
+// WarnOfRate implements contract.RatePolicy. It warns only if the throttled session is a callee, because delaying a callee
+// fails other clients' calls. It reports whether it has warned.
 func (h *handler) WarnOfRate() bool {
 	if !h.dealer.Registered() {
 		return false

@@ -1,4 +1,4 @@
-// Package realms has the realms of a replica and the sessions that joined them. The handler of a session
+// Package realms manages the realms of a router and the sessions that have joined them. The handler of a session
 // (handler.go) passes its messages to the dealer and broker of its realm.
 package realms
 
@@ -29,10 +29,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Realm is one realm on this replica. When its WampRealm is removed, it remains without access until
-// Set.Forget, so that a realm that is declared again continues with its subscriptions.
+// Realm holds the dealer, broker and access rules of one realm at this router. When its WampRealm is deleted, it stays in
+// the Set with a nil Access until Set.Forget, so that a recreated realm keeps its subscriptions.
 type Realm struct {
-	// sessions is the number of its sessions on this replica. Set.mu guards it.
+	// sessions is the number of the realm's sessions at this router. Set.mu guards it.
 	sessions int
 
 	Name    string
@@ -41,44 +41,46 @@ type Realm struct {
 	Broker  *broker.Broker
 	meta    *meta.Meta
 	HTTP    httpapi.Realm
-	// Access is nil while the realm is not served. All its sessions read it, so that new
-	// permissions apply from the next request on.
+	// Access holds the realm's rules for log-in and permissions, or nil while the realm is not served. Sessions read it for
+	// each request, so new permissions apply from the next request on.
 	Access atomic.Pointer[auth.Realm]
-	// history is the rules in use. It belongs to the goroutine that applies documents.
+	// history holds the current rules of the event history. Only the goroutine that applies documents uses it.
 	history []broker.HistoryRule
-	// clearTopics are those of the authorizers that are registered here. It belongs to that goroutine too.
+	// clearTopics is the set of topics whose events invalidate the cached answers of the authorizers in this realm. Only the
+	// goroutine that applies documents uses it.
 	clearTopics map[string]bool
 	reviews     reviews
 	moves       moves
 }
 
-// Config is what the realms of a replica use.
+// Config holds the settings and dependencies of a Set.
 type Config struct {
 	Replica string
 	Limits  Limits
 	Log     *clientlog.Log
-	// DrainTimeout is that of the router's configuration.
+	// DrainTimeout is the router's configured drainTimeout.
 	DrainTimeout time.Duration
-	// Changed notifies the state stream. The zero key stands for the replica.
+	// Changed notifies the state stream that a procedure has changed. The zero key means that the router's own state has
+	// changed.
 	Changed func(admin.ProcedureKey)
-	// Calls is the list of failed and slow calls. Jobs gets the calls about leases, and Notes the notes of other routers.
-	// Each may be nil.
+	// Calls records failed and slow calls. Jobs is called when a job requests or releases a lease, or reports on its work.
+	// Notes receives the messages that other routers send with Node.SendNote. Each may be nil.
 	Calls *calllog.Log
 	Jobs  func(contract.JobEvent)
 	Notes func(from *registry.Member, content string)
 
-	// The following need the Set themselves. They are assigned before Serve is called.
+	// The following fields depend on the Set, so they are assigned after New, but before Serve is called.
 
 	Node *cluster.Node
 	// LivePeers returns the other routers of the cluster.
 	LivePeers func() []*registry.Member
 	Services  *outgoing.Services
-	Tracer    *tracing.Tracer // nil without traces
+	Tracer    *tracing.Tracer // nil if tracing is off
 	// Exporter returns the function that passes the events of a realm to its webhooks, or nil.
 	Exporter func(realm string) func(*cluster.Event)
 }
 
-// Set has the realms and the sessions of a replica.
+// Set holds the realms and the sessions of a router.
 type Set struct {
 	Config
 	Authorizers *access.Authorizers
@@ -86,30 +88,31 @@ type Set struct {
 	Refusing atomic.Bool
 
 	ctx     context.Context
-	byName  sync.Map        // string: *Realm
+	byName  sync.Map        // maps a realm's name to its *Realm
 	unused  map[string]bool // the realms that the last Forget found unused
 	silent  silentCallees
 	endings endings
 	logouts logouts
-	// services is the index of the documents that are served.
+	// services indexes the WampServices that the router serves.
 	services atomic.Pointer[services.Index]
 
 	mu           sync.Mutex
 	handlers     map[wamp.ID]*handler
-	perPrincipal map[principalKey]int // number of sessions on this replica; anonymous ones do not count
-	sessionCaps  map[string]int       // by realm; see applyCaps
-	past         counts               // of sessions that ended
+	perPrincipal map[principalKey]int // the number of each principal's sessions at this router, except anonymous ones
+	sessionCaps  map[string]int       // maps a realm's name to its limit of sessions; see applyCaps
+	past         counts               // the calls of sessions that have ended
 	// closing is the number of sessions that have ended while their connections are still open.
 	closing atomic.Int64
 	// refusedSessions counts the sessions that were refused by sessionsPerPrincipal or realmLimits.
 	refusedSessions uint64
 
-	// forgetting is held while a realm moves from byName to forgottenRefusals, so that it always counts once.
+	// forgetting is held while a realm is removed from byName and its refusals are added to forgottenRefusals, so that
+	// LimitRefusals counts them exactly once.
 	forgetting        sync.Mutex
 	forgottenRefusals LimitRefusals
 
 	largeServices atomic.Pointer[map[string]bool] // see IsLargeService
-	// pools is what the last call of Declare has declared, by realm.
+	// pools maps a realm's name to its overload settings, as of the last call of Declare.
 	pools map[string]realmPools
 }
 
@@ -125,12 +128,12 @@ func New(ctx context.Context, cfg Config) *Set {
 	return r
 }
 
-// All yields the realms that are or were served.
+// All yields the served realms, and the deleted realms that Forget has not dropped yet.
 func (r *Set) All(yield func(*Realm) bool) {
 	r.byName.Range(func(_, v any) bool { return yield(v.(*Realm)) })
 }
 
-// Get returns a realm that is or was served, or nil.
+// Get returns the named realm, or nil. It also returns a deleted realm that Forget has not dropped yet.
 func (r *Set) Get(name string) *Realm {
 	if found, ok := r.byName.Load(name); ok {
 		return found.(*Realm)
@@ -138,8 +141,8 @@ func (r *Set) Get(name string) *Realm {
 	return nil
 }
 
-// Access returns the rules of a realm, or nil when it is not served. The empty name is for clients
-// that leave the realm to an authenticator.
+// Access returns the log-in and permission rules of a realm, or nil if the realm is not served. For the empty name, it
+// returns the rules for clients that let an authenticator choose their realm.
 func (r *Set) Access(name string) *auth.Realm {
 	if name != "" {
 		if found := r.Get(name); found != nil {
@@ -188,7 +191,7 @@ func (r *Set) Names() []string {
 	return names
 }
 
-// all returns the current sessions.
+// all returns the handlers of all current sessions.
 func (r *Set) all() []*handler {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxRefusedRegistrations bounds the list in the state of a router.
+// maxRefusedRegistrations is the most refused registrations that a router reports in its state.
 const maxRefusedRegistrations = 50
 
 // RefusedRegistrations returns the latest refused REGISTERs of the declared procedures of all realms, the newest first.

@@ -10,11 +10,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A client renews its token by a call of contract.RenewTokenProcedure. The router verifies the token, drops the
-// authorizer's answers, and asks again about everything that they allowed. Only when all questions have an answer does
-// the session get the new expiry. So whatever an authorizer has revoked ends by the old expiry, even if it is silent.
+// A client renews its token by calling contract.RenewTokenProcedure. The router verifies the token, drops the authorizer's
+// cached answers, and asks the authorizer again about everything that it had allowed. The session gets the new expiry only
+// when the authorizer has answered all of these questions. So revoked access ends by the old expiry at the latest, even if
+// the authorizer does not answer.
 //
-// The call does not pass through the dealer. So a drain or a handover does not wait for it, and no list of calls has it.
+// The renewal call does not pass through the dealer. So a drain or a handover does not wait for it, and it appears in no
+// list of calls.
 
 var (
 	errSessionEnds = &auth.Refusal{URI: wamp.ErrUnavailable, Message: "the router has begun to end this session: connect again with the new token"}
@@ -29,13 +31,13 @@ func (h *handler) renewToken(m *wamp.Message) {
 		h.answerRenewal(request, err)
 		return
 	}
-	// This goroutine makes the session's decisions, so none that uses a dropped answer is still under way.
+	// This goroutine authorizes the session's requests, so no authorization that uses a dropped answer is still in progress.
 	h.session.DropAnswers()
 	if !h.session.Role().HasAuthorizer() {
 		h.answerRenewal(request, h.extend(&renewed))
 		return
 	}
-	h.session.AwaitChanges() // a REGISTER stores its answer again when it is confirmed
+	h.session.AwaitChanges() // a pending REGISTER stores its authorizer's answer again when it completes
 	streams, recheckStreams := h.dealer.StreamGrants()
 	h.expiry.renewing.Store(true)
 	go func() {
@@ -50,7 +52,8 @@ func (h *handler) renewToken(m *wamp.Message) {
 	}()
 }
 
-// verifyToken returns the identity that the session has by the token of a renewal. The error is an *auth.Refusal.
+// verifyToken verifies the new token, which is the first argument in p, and returns the identity that it proves. The error
+// is an *auth.Refusal.
 func (h *handler) verifyToken(p wamp.Payload) (auth.Identity, error) {
 	token, given := firstText(p)
 	rules := h.realm.Access.Load()
@@ -88,14 +91,14 @@ func (h *handler) authorizeAgain(streams []access.Grant) bool {
 	round.reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
 	round.reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
 	round.reconsider(h.session, streams, func(access.Request) {})
-	if !round.wait() { // first, since a stream can be among the calls too
+	if !round.wait() { // before CallGrants, which may return the same streams again
 		return false
 	}
 	round.reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})
 	return round.wait()
 }
 
-// extend replaces the session's token.
+// extend replaces the session's token with renewed, and restarts the expiry timer.
 func (h *handler) extend(renewed *auth.Identity) error {
 	e := h.expiry
 	e.mu.Lock()
@@ -103,7 +106,8 @@ func (h *handler) extend(renewed *auth.Identity) error {
 	if e.ending {
 		return errSessionEnds
 	}
-	// New rules are stored before killUnadmitted takes the lock, so one of the two checks the token against them.
+	// New realm rules are stored before killUnadmitted takes e.mu. So either this check or killUnadmitted sees both the new
+	// rules and the new token.
 	if !h.realm.Access.Load().StillAdmits(*renewed) {
 		return &auth.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "the realm no longer accepts this token"}
 	}
@@ -114,7 +118,7 @@ func (h *handler) extend(renewed *auth.Identity) error {
 }
 
 func (h *handler) answerRenewal(request wamp.ID, err error) {
-	if !h.session.Open() { // Autobahn|Python takes an answer after GOODBYE for a protocol error
+	if !h.session.Open() { // Autobahn|Python treats an answer after GOODBYE as a protocol error
 		return
 	}
 	if err != nil {

@@ -10,33 +10,37 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// What happens to the new calls of a session.
+// The values of handler.newCalls, which say whether a session's new calls are passed to the dealer, held back or dropped.
 const (
 	callsPass uint32 = iota
-	// callsHeld holds them unless the session reads a long stream. The session could not end anyway then.
+	// callsHeld holds back new calls, unless the client is receiving a long stream of results, which keeps the session open
+	// anyway.
 	callsHeld
-	// allCallsHeld holds them without that exception, shortly before the session ends in any case.
+	// allCallsHeld holds back new calls even during a long stream. It applies shortly before the deadline closes the
+	// session.
 	allCallsHeld
 	callsDropped
 )
 
-// longStream is the age from which on a stream is not expected to end within an attempt of package departure.
+// longStream is the age at which a streaming call is no longer expected to finish within one attempt to close its session
+// (package departure).
 const longStream = 3 * time.Second
 
-// refusalsWait is the time for refusing the calls that were held. It applies also after the deadline.
+// refusalsWait is how long a closing session may take to refuse the calls that it has held back. This time is granted even
+// after the deadline.
 const refusalsWait = 200 * time.Millisecond
 
-// lastRequestsWait is the time for requests that wait behind the calls that are dropped.
+// lastRequestsWait is how long a closing session may take to handle the requests that were queued behind its dropped calls.
 const lastRequestsWait = 500 * time.Millisecond
 
-// maxLeasePoll is the longest pause between two checks for the leases of a session. The pause grows, since each check is work
-// for the control step, and thousands of sessions may wait at once.
+// maxLeasePoll is the longest pause between two checks whether a closing session still holds a lease. The pause grows, since
+// each check is work for the cluster protocol's loop, and thousands of sessions may wait at once.
 const maxLeasePoll = 200 * time.Millisecond
 
 const droppedText = refusals.SessionEnds
 
-// retire prepares the end of a session whose client is to connect again. It returns when the session
-// has no registration and no open call, or when ctx ends.
+// retire winds down a session whose client will be told to reconnect. It returns when the session has no registration and no
+// open call, or when ctx ends.
 func (h *handler) retire(ctx context.Context) {
 	now := time.Now()
 	deadline, ok := ctx.Deadline()
@@ -66,7 +70,8 @@ func (h *handler) retire(ctx context.Context) {
 		h.session.DrainTimedOut.Store(true)
 	}
 	h.newCalls.Store(callsDropped)
-	h.dealer.RefuseWaitingCalls(droppedText) // before the calls behind them, which keeps their order in the next session
+	// Refuse the queued calls before the newer, held calls, so that the client repeats them in order.
+	h.dealer.RefuseWaitingCalls(droppedText)
 	h.dealer.EndOwnStreams()
 	h.session.Wake()
 	h.withdraw()
@@ -81,8 +86,8 @@ func (h *handler) retire(ctx context.Context) {
 	})
 }
 
-// awaitLeases asks the session for its leases, and waits until it has released them, so that its background work
-// can finish. It is served meanwhile. The rest of the time is left for its open calls.
+// awaitLeases asks the session to release its leases, and waits until it has done so or deadline has passed. That lets its
+// job finish, while the session keeps working. deadline should leave time for the session's open calls.
 func (h *handler) awaitLeases(ctx context.Context, deadline time.Time) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
@@ -102,8 +107,8 @@ func (h *handler) withdraw() {
 	h.set.Node.SendAway(h.session.ID)
 }
 
-// dropCall refuses a call that is not executed because its session is about to end. The calls of the Go client stay
-// open instead, like those that cross GOODBYE on the connection, and the client repeats them.
+// dropCall refuses a call as not executed, because its session is about to end. It leaves calls of the Go client unanswered
+// instead: that client repeats them, as it does calls that were in flight when GOODBYE was sent.
 func (h *handler) dropCall(m *wamp.Message) {
 	if !h.goClient && !h.session.Continues() && h.session.Open() {
 		h.dealer.HandBackCall(m, droppedText)
@@ -117,7 +122,7 @@ func poll(ctx context.Context, done func() bool) {
 	}
 }
 
-// retiring implements departure.Session.
+// retiring adapts a session's handler and dealer client to departure.Session.
 type retiring struct {
 	*dealer.Client
 	handler  *handler
@@ -125,10 +130,10 @@ type retiring struct {
 }
 
 func (r retiring) Open() (calls, invocations int) {
-	waiting := r.handler.session.Waiting() // first, since a request moves on from there
+	waiting := r.handler.session.Waiting() // read first, since a request moves from this queue to the open calls
 	calls, invocations = r.OpenCalls()
 	if calls > 0 {
-		calls = max(calls-r.EndingStreams(), 0) // afterwards, so that a stream that ends in between still counts
+		calls = max(calls-r.EndingStreams(), 0) // after OpenCalls, so that a stream that ends in between still counts as open
 	}
 	state := r.handler.newCalls.Load()
 	if state != callsHeld && state != allCallsHeld {
@@ -149,8 +154,8 @@ func (r retiring) Hold(held bool) {
 	}
 }
 
-// holdAllCalls begins the last attempt. A stopping router also refuses the calls that spec.queue would send during that
-// attempt, since the deadline would cut those that are sent last.
+// holdAllCalls holds back all new calls, for the last attempt to close the session before the deadline. A stopping router
+// also refuses the calls that wait under spec.queue, since the deadline would cut off those that reach a callee last.
 func (h *handler) holdAllCalls() {
 	if h.newCalls.CompareAndSwap(callsHeld, allCallsHeld) && h.set.Refusing.Load() {
 		h.dealer.RefuseLimitedWaits(droppedText)

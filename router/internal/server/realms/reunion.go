@@ -8,19 +8,22 @@ import (
 )
 
 const (
-	// renewWithin is the time over which sessions whose testaments were published are ended, and the time that each
-	// has for its open calls.
+	// reconnectWithin applies to the sessions that must reconnect after a split, because other routers have published their
+	// testaments. Their closing is spread over this time, and each gets the same time for its open calls.
 	renewWithin = 10 * time.Second
 
 	declaredGone = "other routers have published the testaments of this session while its router was out of reach: connect again"
 )
 
-// Reunited corrects the presence of the sessions here for a router that was out of reach.
+// Reunited implements nodehost.ReunionObserver. It starts restorePresence when a router that was unreachable is connected
+// again.
 func (h host) Reunited(with contract.Reunion) { go h.restorePresence(with) }
 
-// restorePresence publishes the state of sessions again that the other router has declared gone, or has never seen. A
-// session without such a state is ended, so that its client announces itself anew. That is left to the smaller side of a
-// split: the larger side keeps its callees (P6), and one unstable router must not disconnect the clients of all others.
+// restorePresence repairs presence after a split. For each session that the other router has declared gone or has never
+// seen, it republishes the events that the session has retained on the topics of its testaments. If a session was declared
+// gone and lacks such an event, it is closed, so that its client reconnects and announces itself again. Only the smaller
+// side of the split closes sessions: the larger side keeps its callees (P6 in docs/guarantees.md), and one unstable router
+// must not disconnect the clients of all others.
 func (r *Set) restorePresence(with contract.Reunion) {
 	var unannounced []*handler
 	for _, h := range r.all() {

@@ -14,17 +14,18 @@ import (
 )
 
 const (
-	// reviewEvery is the shortest time between two reviews of a realm.
+	// reviewEvery is the shortest time between two reviews of a realm. A review asks the authorizers again about access
+	// whose cached answer is outdated.
 	reviewEvery = 250 * time.Millisecond
-	// reviewFor is how long reviews go on after a change. Requests that were waiting for an authorizer
-	// then take effect later, with an outdated answer.
+	// reviewFor is how long the router keeps looking for outdated authorizer answers after a change of access. A request
+	// that was waiting for its authorizer during the change takes effect later, with an outdated answer.
 	reviewFor = 2 * access.Timeout
-	// reviewers is how many questions of a review are open at once.
+	// reviewConcurrency is the most authorizer calls that one review of existing access makes at a time.
 	reviewers = 32
 )
 
-// watchAuthorizers makes the brokers report the events that clear answers, and starts reviews for the
-// new rules.
+// watchAuthorizers makes the brokers watch the topics whose events invalidate cached authorizer answers. It also starts to
+// recheck existing access in each realm of rules that uses an authorizer.
 func (r *Set) watchAuthorizers(rules map[string]*auth.Realm) {
 	topics, users := map[string]map[string]bool{}, map[string]map[*Realm]bool{}
 	for name, compiled := range rules {
@@ -38,7 +39,7 @@ func (r *Set) watchAuthorizers(rules map[string]*auth.Realm) {
 		}
 	}
 	for found := range r.All {
-		if !maps.Equal(found.clearTopics, topics[found.Name]) { // events on new ones were not noticed so far
+		if !maps.Equal(found.clearTopics, topics[found.Name]) { // earlier events on newly watched topics were missed
 			found.clearTopics = topics[found.Name]
 			r.Authorizers.Clear(found.Name)
 		}
@@ -59,7 +60,7 @@ type reviews struct {
 	until   time.Time
 }
 
-// extend reports whether the goroutine has to be started.
+// extend makes the reviews continue for reviewFor from now. It reports whether the caller must start their goroutine.
 func (v *reviews) extend() (start bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -67,7 +68,8 @@ func (v *reviews) extend() (start bool) {
 	return start
 }
 
-// finish reports whether a review that began at this time was the last one.
+// finish reports whether the review goroutine may stop, which it may after a review that began at or after v.until. If so,
+// it clears running.
 func (v *reviews) finish(began time.Time) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -75,7 +77,8 @@ func (v *reviews) finish(began time.Time) bool {
 	return !v.running
 }
 
-// startReviews reviews a realm until all answers are current. It does not block.
+// startReviews asks the authorizers again, in the background, about all access in a realm that rests on an outdated answer.
+// It repeats that until all answers are current.
 func (r *Set) startReviews(in *Realm) {
 	if !in.reviews.extend() {
 		return
@@ -94,15 +97,17 @@ func (r *Set) startReviews(in *Realm) {
 	}()
 }
 
-// noteJob notes that the session asks for a lease. An answer that was cleared before that is reviewed now.
+// noteJob records that the session has requested a lease. Its registrations now need current authorizer answers, so the
+// first call starts a review of answers that were invalidated earlier.
 func (h *handler) noteJob() {
 	if !h.hasJob.Swap(true) && h.session.Role().HasAuthorizer() {
 		h.set.startReviews(h.realm)
 	}
 }
 
-// reviewedRegistrations returns the registrations of a session that an authorizer is asked about again. Few callees
-// register again, so only new rules end a registration, unless a lease may depend on it.
+// reviewedRegistrations returns the session's registrations for which an outdated authorizer answer must be replaced. Few
+// callees register again after a revocation. So a registration is included only if new realm rules need another answer, or
+// if a lease may depend on it.
 func (h *handler) reviewedRegistrations() []access.Grant {
 	return slices.DeleteFunc(h.dealer.Grants(), func(g access.Grant) bool {
 		procedure := cluster.ProcedureKey{Realm: h.realm.Name, Match: g.Match, URI: g.URI}
@@ -111,8 +116,8 @@ func (h *handler) reviewedRegistrations() []access.Grant {
 	})
 }
 
-// review replaces outdated answers, and revokes what is no longer allowed. It reports whether all
-// questions were answered.
+// review replaces the outdated authorizer answers in a realm, and revokes the access that is no longer allowed. It reports
+// whether the authorizers answered all calls.
 func (r *Set) review(in *Realm) bool {
 	round := newReviewRound()
 	for s, subscriber := range in.HTTP.Streams() {
@@ -128,7 +133,7 @@ func (r *Set) review(in *Realm) bool {
 	return round.wait()
 }
 
-// reviewRound is the questions of one review.
+// reviewRound runs the concurrent authorizer calls of one review of existing access.
 type reviewRound struct {
 	questions sync.WaitGroup
 	open      chan struct{}
@@ -137,7 +142,8 @@ type reviewRound struct {
 
 func newReviewRound() *reviewRound { return &reviewRound{open: make(chan struct{}, reviewers)} }
 
-// reconsider asks about the grants whose answers are outdated, and calls recheck for each that gets a new one.
+// reconsider asks the authorizer again, in the background, about each of grants whose answer is outdated. It calls recheck
+// for each grant that gets a new answer.
 func (v *reviewRound) reconsider(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
 	for _, g := range grants {
 		last := g.Answer.Load()
@@ -157,7 +163,7 @@ func (v *reviewRound) reconsider(s *session.Session, grants []access.Grant, rech
 	}
 }
 
-// wait returns when no question is open, and reports whether all were answered.
+// wait waits for all authorizer calls of the round, and reports whether all were answered.
 func (v *reviewRound) wait() bool {
 	v.questions.Wait()
 	return !v.failed.Load()

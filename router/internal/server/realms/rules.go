@@ -18,7 +18,7 @@ type electionRules struct {
 	owners   map[rolePattern][]string
 }
 
-// rolePattern is the pattern of a permission in a realm.
+// rolePattern identifies the URI pattern of a role's permission in a realm.
 type rolePattern struct{ realm, match, uri string }
 
 // ownersOf returns, for each pattern of a permission to register, the roles that have that permission.
@@ -37,7 +37,8 @@ func ownersOf(realms []*v1alpha1.WampRealm) map[rolePattern][]string {
 	return owners
 }
 
-// SetRules passes the optional procedures and the permissions of documents to the election. Declare must follow.
+// SetRules passes the optional procedures and the roles' permissions in docs to the election of active callees. Call Declare
+// afterwards.
 func (r *Set) SetRules(docs *config.Documents, realms map[string]*auth.Realm) {
 	index := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
 	r.services.Store(index)

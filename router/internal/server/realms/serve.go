@@ -14,14 +14,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Declare applies declarations to the cluster and to the callees of this replica.
+// Declare applies the settings of declared procedures to the cluster node and to the callees of this router.
 func (r *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	r.Node.SetDeclared(declared)
 	r.declareSilences(declared)
 	r.declarePools(declared)
 }
 
-// Serve applies documents. Rules has their compiled realms; others are no longer served.
+// Serve puts docs into effect. rules maps the name of each realm in docs to its compiled access rules. All other realms are
+// no longer served.
 func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	history := make(map[string][]broker.HistoryRule, len(docs.Realms))
 	for _, realm := range docs.Realms {
@@ -36,8 +37,9 @@ func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	r.describeProcedures(proceduresOf(procedures))
 }
 
-// serve sets the rules, the history, the declared procedures and their concurrency limits of the
-// realms. Limits are by registration id. Realms that are not in access are no longer served.
+// serve creates or updates each realm in access, with its access rules, event history, declared procedures and concurrency
+// limits. All maps are keyed by realm name, and the limits also by registration ID. Realms that are not in access are no
+// longer served.
 func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.HistoryRule, concurrency map[string]map[wamp.ID]int, declared map[string][]dealer.Declared) {
 	for name, rules := range access {
 		found := r.Get(name)
@@ -91,7 +93,7 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 	}
 }
 
-// remember sets the history rules when they have changed.
+// setHistory passes the rules of the event history to the broker, if they have changed.
 func (r *Realm) remember(rules []broker.HistoryRule) {
 	if !slices.Equal(r.history, rules) {
 		r.history = rules
@@ -99,7 +101,7 @@ func (r *Realm) remember(rules []broker.HistoryRule) {
 	}
 }
 
-// applyDeclared applies what is declared to the callees of a realm.
+// applyDeclared applies the current settings of declared procedures to the existing registrations in a realm.
 func (r *Set) applyDeclared(in *Realm) {
 	for _, h := range r.all() {
 		if h.realm == in {
@@ -132,9 +134,9 @@ func (r *Set) remove(gone *Realm) {
 	}
 }
 
-// recheck revokes the subscriptions and registrations that the new rules of a realm no longer
-// allow, and hides callers from callees that may no longer know them. Clients that announced
-// revocation are notified. Sessions that are about to end keep theirs until then.
+// recheck revokes the subscriptions and registrations that the new rules of a realm no longer allow, and stops disclosing
+// callers to callees that have lost that permission. Clients that support revocation are notified. It skips the sessions
+// that rules no longer admits, since they are about to end.
 func (r *Set) recheck(in *Realm, rules *auth.Realm) {
 	stay := map[wamp.ID]*handler{}
 	for _, h := range r.all() {
@@ -157,8 +159,8 @@ func (r *Set) recheck(in *Realm, rules *auth.Realm) {
 	}
 }
 
-// describeProcedures passes the declared procedures to the realms that HTTP clients can use. Patterns are left
-// out: they have no URI to call.
+// describeProcedures passes the declared procedures to each realm's OpenAPI document. Patterns are left out: they have no
+// URI to call.
 func (r *Set) describeProcedures(declared []*v1alpha1.WampProcedure) {
 	all := map[string][]httpapi.Procedure{}
 	for _, p := range declared {

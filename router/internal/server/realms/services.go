@@ -9,12 +9,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// effective is a procedure or pattern with the settings that apply to it.
+// effectiveProcedure is a declared procedure or pattern with its effective settings, including those inherited from its
+// WampService.
 type effective struct {
 	*v1alpha1.WampProcedure
-	// service is the one that it belongs to, or nil.
+	// service is the WampService that the procedure belongs to, or nil.
 	service *v1alpha1.WampService
-	// refined reports that a WampProcedure names it, and covers that it is a pattern in spec.procedures of its service.
+	// refined is true if the procedure belongs to a service and also has its own WampProcedure. covers is true if it is a
+	// pattern in spec.procedures of its service.
 	refined, covers bool
 }
 
@@ -24,8 +26,8 @@ type procedureName struct {
 	uri   string
 }
 
-// effectiveProcedures returns the WampProcedures and the entries of the WampServices, each once. Those inside a
-// service have its settings.
+// effectiveProcedures returns the WampProcedures and the entries in spec.procedures of the WampServices, without duplicates.
+// A procedure that belongs to a service inherits the service's settings.
 func effectiveProcedures(docs *config.Documents) (all []effective) {
 	index := services.NewIndex(docs.Services, docs.Procedures, docs.PartitionPolicy())
 	positions := map[procedureName]int{}
@@ -59,14 +61,15 @@ func proceduresOf(all []effective) []*v1alpha1.WampProcedure {
 	return procedures
 }
 
-// DeclarationsOf returns the procedures and services of documents in the form that the cluster uses.
+// DeclarationsOf converts the WampProcedures and WampServices of docs to the settings that package cluster routes by.
 func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.Declaration, error) {
 	all := effectiveProcedures(docs)
 	declared, err := Declarations(proceduresOf(all))
 	if err != nil {
 		return nil, err
 	}
-	// A WampProcedure with the pattern of an entry refines that registration only, and not those below it.
+	// If a WampProcedure has the same pattern as a service's entry, its settings apply only to registrations of that very
+	// pattern. Procedures that merely match the pattern keep the service's settings.
 	unrefined := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
 	var patterns []*v1alpha1.WampProcedure
 	for _, p := range all {
@@ -120,7 +123,7 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 	return declared, nil
 }
 
-// serviceDeclaration returns the declaration with the settings of a service.
+// serviceDeclaration returns the cluster.Declaration for a WampService as a whole, with the settings in spec.
 func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProcedureSpec) (*cluster.Declaration, error) {
 	procedure := &v1alpha1.WampProcedure{Spec: *spec}
 	procedure.Spec.Match = v1alpha1.MatchExact
@@ -130,7 +133,8 @@ func serviceDeclaration(service *v1alpha1.WampService, spec *v1alpha1.WampProced
 	return &d, err
 }
 
-// IsOptional reports whether a procedure of a service is one that a successor need not have.
+// IsOptional reports whether a procedure is optional in its WampService, so that an instance may take over without
+// registering it.
 func (r *Set) IsOptional(key cluster.ProcedureKey) bool {
 	return r.services.Load().Optional(key.Realm, v1alpha1.MatchPolicy(key.Match.String()), key.URI)
 }

@@ -10,17 +10,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// silentCallees detects the callees of a replica that have gone silent.
+// silentCallees detects the callees of this router that have become unreachable or unresponsive.
 type silentCallees struct {
 	monitor *liveness.Monitor
-	// limits are those of spec.failover and spec.invoke, by registration id.
+	// limits maps a registration ID to its liveness limits, which derive from spec.failover and spec.invoke.
 	limits atomic.Pointer[map[wamp.ID]liveness.Limits]
 	// unreachable counts how often a callee became unreachable.
 	unreachable atomic.Uint64
 	logged      loglimit.Limit
 }
 
-// declareSilences applies the limits of declared procedures, also to callees that are registered already.
+// declareLivenessLimits applies failover.unreachableAfter and failover.unresponsiveAfter of the declared procedures, also to
+// callees that are already registered.
 func (r *Set) declareSilences(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	limits := map[wamp.ID]liveness.Limits{}
 	for key, d := range declared {
@@ -51,7 +52,8 @@ func (h *handler) allowPings() {
 	}
 }
 
-// watchSilence watches the session from its first REGISTER until unwatchSilence.
+// watchSilence starts to monitor whether the callee still responds. Monitoring lasts from the session's first REGISTER until
+// unwatchSilence.
 func (h *handler) watchSilence() {
 	if conn := h.session.Liveness(); conn != nil {
 		h.set.silent.monitor.Watch(conn, watchedCallee{h})
@@ -102,5 +104,5 @@ func (c watchedCallee) canResend(registration wamp.ID) bool {
 // Unreachable returns how often a callee became unreachable.
 func (r *Set) Unreachable() uint64 { return r.silent.unreachable.Load() }
 
-// WatchCallees detects silent callees until the replica closes.
+// WatchCallees detects unreachable and unresponsive callees until the router closes.
 func (r *Set) WatchCallees() { r.silent.monitor.Run(r.ctx) }

@@ -12,38 +12,43 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the side of a move at the router of the new session.
+// This file has the new router's side of a client's move away from a stopping router (package move). The client's old
+// session is the predecessor, and its new session the successor.
 //
-// Other clients are to see an ordinary reconnect: on_leave of the predecessor, and then on_join of the successor. So a
-// successor with the authid of its predecessor waits outside the list of sessions until the predecessor has left. Its first
-// request ends the wait too, because no client may act unseen.
+// Other clients should see an ordinary reconnect: on_leave of the predecessor, and then on_join of the successor. So a
+// successor with the authid of its predecessor stays out of the session list until the predecessor has left. Its first
+// request also adds it to the list, because no client may act while it is hidden.
 
-// predecessorPoll is how often a successor checks whether its predecessor has left. It then waits as long again, so that
-// the other routers learn of that first.
+// predecessorPoll is how often a moving client's new session checks whether the old session has left. It then waits one more
+// interval, so that the other routers learn of the leave before the join.
 const predecessorPoll = 100 * time.Millisecond
 
-// succession is the state of a session that replaces one of the same client at a stopping router.
+// succession is the state of a session that replaces the same client's session at a stopping router.
 type succession struct {
 	predecessor wamp.ID
-	// waits reports that the session is not listed when it joins. An anonymous successor is, since it has a new authid.
+	// waits is true if the session stays out of the session list until its predecessor has left. It is false for an
+	// anonymous session with a new authid.
 	waits bool
-	// first reports that the predecessor has no other successor. Only the first one may join a full realm.
+	// first is true if no other session has joined to replace the predecessor. Only the first replacement may join a realm
+	// that is at its limit of sessions.
 	first bool
-	// waitOver runs when a waiting session is listed, or ends without that.
+	// waitOver makes endWait act only once: when the session is added to the session list, or ends before that.
 	waitOver sync.Once
 	// unmark removes the entry in waitingMarks. It is nil unless waits is set.
 	unmark func()
 	// stop ends the goroutine that watches the predecessor.
 	stop context.CancelFunc
 
-	// received sets ages. From then on, ages and repeated belong to the goroutine that reads the connection.
+	// received runs receiveAges, which sets ages. Afterwards, only the goroutine that reads the connection uses ages and
+	// repeated.
 	received sync.Once
 	ages     ages.List
-	// repeated reports that all further calls of the session are new.
+	// repeated is true once no handed-back call remains for the client to repeat, so that all further calls are new.
 	repeated bool
 }
 
-// successionOf returns nil unless a HELLO names a session of the same client at another router that stops.
+// successionOf returns the state for a session that replaces another. It returns nil unless hello names a session of the
+// same client at another router, and that router is stopping.
 func (r *Set) successionOf(in *Realm, identity *auth.Identity, hello *session.Hello) *succession {
 	id, named := hello.AuthExtra.Uint(move.SucceedsKey)
 	if !named {
@@ -61,7 +66,8 @@ func (r *Set) successionOf(in *Realm, identity *auth.Identity, hello *session.He
 	return &succession{predecessor: old.Session, waits: sameName, first: len(r.marked(in, successorMarks, markKey(old.Session))) == 0}
 }
 
-// beginSuccession takes the place of list for a successor.
+// beginSuccession is called instead of handler.list for a session that replaces one at a stopping router. It tells the other
+// routers of the replacement, and starts a goroutine that waits for the old session to leave.
 func (h *handler) beginSuccession() {
 	s := h.succession
 	unmark := h.mark(successorMarks, markKey(s.predecessor))
@@ -89,7 +95,8 @@ func (h *handler) beginSuccession() {
 	}()
 }
 
-// waitingKey returns the key of a session in waitingMarks. Anonymous sessions count for no principal.
+// waitingKey returns the key of a session in waitingMarks: its authid, or "" for an anonymous session, which counts toward
+// no principal's limit.
 func waitingKey(identity *auth.Identity) string {
 	if identity.Method == auth.Anonymous {
 		return ""
@@ -97,7 +104,7 @@ func waitingKey(identity *auth.Identity) string {
 	return identity.AuthID
 }
 
-// awaitPredecessor reports whether the predecessor has left before ctx ends.
+// awaitPredecessor waits until the client's old session has left the session list. It returns false if ctx ends first.
 func (h *handler) awaitPredecessor(ctx context.Context) bool {
 	for listed := true; listed; {
 		_, listed = h.realm.Cluster.Session(h.succession.predecessor)
@@ -110,7 +117,7 @@ func (h *handler) awaitPredecessor(ctx context.Context) bool {
 	return true
 }
 
-// BeforeFirstRequest lists a successor that still waits.
+// BeforeFirstRequest adds a moving client's new session to the session list, if it is not there yet.
 func (h *handler) BeforeFirstRequest() {
 	if h.succession != nil {
 		h.session.Via().BeforeWait()
@@ -118,7 +125,8 @@ func (h *handler) BeforeFirstRequest() {
 	}
 }
 
-// endWait ends the wait of a successor, with or without listing it. Only the first call has an effect.
+// endWait stops waiting for the client's old session to leave. If list is true, it adds the new session to the session list.
+// Only the first call has an effect.
 func (h *handler) endWait(list bool) {
 	s := h.succession
 	if !s.waits {
@@ -133,7 +141,8 @@ func (h *handler) endWait(list bool) {
 	})
 }
 
-// endSuccession prevents that a session which ends is listed afterwards.
+// endSuccession stops waiting for the client's old session, so that this session is not added to the session list after it
+// has ended.
 func (h *handler) endSuccession() {
 	if h.succession != nil {
 		h.endWait(false)

@@ -7,12 +7,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxSmallService is how many procedures and patterns a service may declare for all of them to report each entry of
-// spec.traffic from the start. In a larger service only those with calls do, so that reports do not grow with the product
-// of procedures and entries.
+// maxSmallService is the most procedures and patterns that a service may declare without being treated as large. In a small
+// service, each procedure reports statistics for each entry of spec.traffic from the start. In a large service only called
+// procedures do, so that reports do not grow with the product of procedures and entries.
 const maxSmallService = 10
 
-// IsLargeService reports whether the procedures of a service report spec.traffic only once they have had calls.
+// IsLargeService reports whether a service has spec.traffic and declares more than maxSmallService procedures. Its
+// procedures then report traffic statistics only after their first call.
 func (r *Set) IsLargeService(service string) bool {
 	large := r.largeServices.Load()
 	return large != nil && (*large)[service]
@@ -55,7 +56,7 @@ func (r *Set) countTraffic(procedures []effective) {
 	r.largeServices.Store(&large)
 }
 
-// countedRules returns the entries without their percent, which does not matter for counting.
+// countedRules converts the entries of spec.traffic without their percentages, which do not matter for counting calls.
 func countedRules(spec *v1alpha1.Traffic) *registry.Traffic {
 	rules := &registry.Traffic{}
 	for _, share := range spec.Shares() {

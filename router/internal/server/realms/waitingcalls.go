@@ -8,14 +8,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The session calls the methods in this file for requests that wait: see router/session/inbox.go.
+// The session calls the methods in this file for the requests in its inbound queue: see router/session/inbox.go.
 
 // CallReady reports whether a new CALL can be handled now.
 func (h *handler) CallReady(*wamp.Message) bool {
 	return !h.holdsCalls() && h.dealer.Ready()
 }
 
-// Renews reports whether a message renews the token or a lease that the session has, and can be handled now.
+// Renews reports whether m renews the session's token or one of its leases, and can be handled now.
 func (h *handler) Renews(m *wamp.Message) bool {
 	if m.Type == wamp.Call && m.URI == contract.RenewTokenProcedure {
 		return true
@@ -29,7 +29,7 @@ func (h *handler) Renews(m *wamp.Message) bool {
 // CallTimeout returns the timeout of a CALL, or 0.
 func (h *handler) CallTimeout(m *wamp.Message) time.Duration { return h.dealer.TimeoutOf(m) }
 
-// RefuseCall answers a CALL that ended while it waited.
+// RefuseCall answers a CALL with an error, because it has ended while it was in the session's inbound queue.
 func (h *handler) RefuseCall(m *wamp.Message, uri, text string) { h.dealer.RefuseCall(m, uri, text) }
 
 // WithdrawCalls implements contract.CallWithdrawer.
@@ -41,7 +41,7 @@ func (h *handler) Awaited() bool {
 	return invocations > 0
 }
 
-// EndCalls ends the part of the session in the dealer.
+// EndCalls removes the session's registrations, and ends its open calls and invocations.
 func (h *handler) EndCalls() {
 	h.set.Node.UnregisterAll(h.session.ID)
 	h.dealer.Leave()

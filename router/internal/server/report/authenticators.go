@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// authenticators returns those of all realms, with their state at this router.
+// authenticators returns the authenticators of all realms in docs, with their state at this router.
 func (f *ProblemFinder) authenticators(docs *config.Documents) []view.Authenticator {
 	var all []view.Authenticator
 	for _, realm := range docs.Realms {
@@ -33,7 +33,8 @@ func (f *ProblemFinder) authenticator(serves, realm, uri string) view.Authentica
 	answers := f.AuthenticatorAnswers(realm, uri)
 	a.Registered = registered
 	a.LastAnswer = answers.Last
-	// A callee that has registered since then may have replaced the silent one.
+	// Ignore unanswered log-ins if a callee has registered since the last of them: it may have replaced the unresponsive
+	// callee.
 	isNew := func(c registry.CalleeInfo) bool { return registry.StampTime(c.Stamp).After(answers.LastMissed) }
 	if !slices.ContainsFunc(procedure.Callees, isNew) {
 		a.Unanswered = answers.Missed
@@ -43,7 +44,7 @@ func (f *ProblemFinder) authenticator(serves, realm, uri string) view.Authentica
 	return a
 }
 
-// authenticates reports whether a registration in a realm gets the calls of some realm's authenticator.
+// authenticates reports whether the given registration in realm serves as the authenticator of any realm.
 func (f *ProblemFinder) authenticates(docs *config.Documents, realm string, registration wamp.ID) bool {
 	in := f.reporter.realms.Get(realm)
 	if in == nil || in.Access.Load() == nil {
@@ -60,7 +61,7 @@ func (f *ProblemFinder) authenticates(docs *config.Documents, realm string, regi
 	return false
 }
 
-// ofAuthenticators returns the problems of the authenticators that are missing or silent.
+// authenticatorProblems returns a problem for each authenticator that is not registered or does not answer.
 func (f *ProblemFinder) ofAuthenticators(docs *config.Documents) []view.Problem {
 	var found []view.Problem
 	for _, a := range f.authenticators(docs) {

@@ -16,7 +16,8 @@ func callName(ref dealer.CallRef) string {
 	return calllog.Ref{Router: ref.Replica, Session: uint64(ref.Caller), Number: cmp.Or(ref.Number, uint64(ref.Request))}.String()
 }
 
-// Calls returns the oldest open calls; see view.OpenCalls.
+// Calls returns the oldest open calls of this router's callers, for GET /v1/calls. If they are not empty, ofRealm filters by
+// realm and text by URI.
 func Calls(in *realms.Set, ofRealm, text string) *view.OpenCalls {
 	type found struct {
 		dealer.OpenCall
@@ -60,13 +61,14 @@ func Calls(in *realms.Set, ofRealm, text string) *view.OpenCalls {
 	return out
 }
 
-// mayMatch reports whether the called or the declared URI contains a text, or the text begins with the declared URI. The
-// latter holds for every call without a declaration.
+// mayMatch reports whether call passes the URI filter text: its called or declared URI contains text, or text begins with
+// the declared URI. The latter holds for every call of an undeclared procedure.
 func mayMatch(call dealer.OpenCall, text string) bool {
 	return strings.Contains(call.URI, text) || strings.Contains(call.Declared, text) || strings.HasPrefix(text, call.Declared)
 }
 
-// Deliveries returns those of the named calls that callees here have.
+// Deliveries returns the callee and state of each call in names that is open at a callee of this router. A name is a
+// calllog.Ref as a string.
 func Deliveries(in *realms.Set, names []string) view.Deliveries {
 	wanted := map[string]bool{}
 	for _, name := range names {
@@ -83,7 +85,8 @@ func Deliveries(in *realms.Set, names []string) view.Deliveries {
 	return out
 }
 
-// EndedDeliveries returns those of the named calls that have ended with an error or late at a callee here.
+// EndedDeliveries returns the callee and duration of each call in names that has failed, or was answered late, at a callee
+// of this router.
 func EndedDeliveries(in *realms.Set, names []string) view.Deliveries {
 	recorded := in.Calls.Deliveries()
 	out := view.Deliveries{}

@@ -16,22 +16,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxAlike is how many procedures are recorded when the same happens to many at once. One callee with thousands of
-// declared procedures would otherwise displace the whole history.
+// maxAlike is how many history entries are recorded when the same change hits many procedures at once. One callee with
+// thousands of declared procedures would otherwise displace the whole history.
 const maxAlike = 10
 
-// memberState is another router as the last comparison found it.
+// memberState is the Recorder's last known state of another router.
 type memberState struct {
 	*registry.Member
-	// found is the time of the first comparison that found it.
+	// found is when the Recorder first saw the router.
 	found time.Time
-	// stopped reports that RouterStopped was recorded.
+	// stopped is true once the history has a RouterStopped entry for the router.
 	stopped bool
-	// takesNotes reports that a note has come from it.
+	// supportsNotes is true once the router has sent a note (notes.go), which shows that its release supports them.
 	takesNotes bool
 }
 
-// compareMembers returns the changes of the other routers.
+// compareMembers returns a history entry for each other router that has joined, begun to stop or been lost since the
+// previous call.
 func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 	var changes []incidents.Change
 	add := func(kind incidents.Kind, m *memberState) {
@@ -74,27 +75,29 @@ func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 	return changes
 }
 
-// subjectState is a service or a declared procedure as the last comparison found it.
+// subjectState is the Recorder's last known state of a service or a declared procedure.
 type subjectState struct {
 	instances map[wamp.ID]instanceName
 	// active is the name of the instance that was active last. It is empty after an outage.
 	active string
-	// lastMove is the time of the newest change of the active instance that was read, in microseconds since 1970.
+	// lastMove is the time of the newest take-over that the Recorder has processed, in microseconds since 1970.
 	lastMove int64
-	// inOutage reports that the subject has had instances and has none.
+	// inOutage is true if the service or procedure has lost all its instances.
 	inOutage    bool
 	outageEnded time.Time
-	// outageListed reports that the beginning of the last outage has an entry of its own.
+	// outageListed is true if the beginning of the last outage got its own history entry, and was not merged into another by
+	// limitAlike.
 	outageListed bool
-	// disturbed is the time of the last change that callers may notice.
+	// disturbed is the time of the last change that can affect callers, which is any change except a joining instance.
 	disturbed time.Time
-	// entry and entryAt are the subject and the time of the entry that calls count for. It is that of another procedure
-	// if limitAlike has dropped the change.
+	// entry and entryAt identify, by subject and time, the history entry that affected calls are attributed to. The entry
+	// belongs to another procedure if limitAlike has merged the change into it.
 	entry   view.Subject
 	entryAt time.Time
 }
 
-// note notes a change of the subject, and the entry of the history that stands for it.
+// noteChange updates s for change. entry is the history entry that represents the change: change itself, or the entry that
+// limitAlike has merged it into.
 func (s *subjectState) note(change, entry *incidents.Change) {
 	if change.Kind == incidents.InstanceJoined {
 		return
@@ -104,7 +107,7 @@ func (s *subjectState) note(change, entry *incidents.Change) {
 		s.outageListed = entry.Subject == change.Subject
 	}
 	if change.Kind == incidents.OutageEnded && !s.outageListed {
-		return // readers cannot find the incident that this change ends
+		return // without an entry for its beginning, readers cannot find this outage
 	}
 	s.entry = entry.Subject
 	s.entryAt = entry.At
@@ -112,11 +115,12 @@ func (s *subjectState) note(change, entry *incidents.Change) {
 
 type instanceName struct {
 	name, router string
-	// since is the time of its oldest registration.
+	// since is the time of the instance's oldest registration.
 	since time.Time
 }
 
-// compareSubjects returns the changes of the subjects that may have some.
+// compareSubjects compares the services and procedures in pending with their last known state, and returns the differences
+// as history entries.
 func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 	subjects := r.changedSubjects(pending)
 	callees := r.calleesOf(subjects)
@@ -140,8 +144,8 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 	return r.limitAlike(changes)
 }
 
-// changedSubjects returns the subjects of the pending changes. If that is all of them, it forgets those that
-// are not declared any more.
+// changedSubjects returns the services and declared procedures that pending affects. If pending.all is set, it also drops
+// the state of those that are no longer declared.
 func (r *Recorder) changedSubjects(pending pendingChanges) []view.Subject {
 	found := map[view.Subject]bool{}
 	add := func(key cluster.ProcedureKey) {
@@ -193,7 +197,7 @@ func keyOf(subject view.Subject) cluster.ProcedureKey {
 	return clusterKey(admin.ProcedureKey{Realm: subject.Realm, Match: subject.Match, URI: subject.URI})
 }
 
-// calleesOf returns the registrations of each subject. A session may be listed several times.
+// calleesOf maps each of the given services and procedures to its callees. A session may be listed several times.
 func (r *Recorder) calleesOf(subjects []view.Subject) map[view.Subject][]registry.CalleeInfo {
 	node := r.reporter.realms.Node
 	callees := make(map[view.Subject][]registry.CalleeInfo, len(subjects))
@@ -202,7 +206,8 @@ func (r *Recorder) calleesOf(subjects []view.Subject) map[view.Subject][]registr
 		key := keyOf(subject)
 		info, listed := node.Procedure(key)
 		callees[subject] = info.Callees
-		// The election of a service lists each instance once. Without one, all procedures must be read.
+		// A service that elects an active instance has its own callee list, with each instance once. For other services, the
+		// callees of all their procedures must be read.
 		if key.IsService() && !listed {
 			unelected = append(unelected, key)
 		}
@@ -216,10 +221,11 @@ func (r *Recorder) calleesOf(subjects []view.Subject) map[view.Subject][]registr
 	return callees
 }
 
-// compareInstances returns the instances that have left and joined, and the beginning or the end of an outage.
+// compareInstances returns history entries for the instances of subject that have left or joined, and for the beginning or
+// end of an outage. It updates state.
 func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, callees []registry.CalleeInfo, at time.Time) []incidents.Change {
 	present := map[wamp.ID]instanceName{}
-	expected := false // an instance was sent away, and calls wait for its return
+	expected := false // true if an instance was told to reconnect, and calls wait for its return
 	for i := range callees {
 		callee := &callees[i]
 		known, wasPresent := state.instances[callee.Session]
@@ -257,13 +263,14 @@ func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, c
 		state.active = ""
 		changes = append(changes, incidents.Change{At: at, Kind: incidents.OutageBegan, Subject: subject})
 	}
-	if len(present) > 0 || state.instances != nil { // nil stands for a subject that never had an instance
+	if len(present) > 0 || state.instances != nil { // nil means that the subject never had an instance
 		state.instances = present
 	}
 	return changes
 }
 
-// noteDepartures notes how the instances of this router have left a subject. One that was sent away has no ending.
+// noteDepartures appends to r.departures the instances of subject at this router that have stopped or crashed. It skips
+// instances whose session the router itself has ended.
 func (r *Recorder) noteDepartures(subject view.Subject, before, after map[wamp.ID]instanceName, callees []registry.CalleeInfo) {
 	in := r.reporter.realms
 	for session, instance := range before {
@@ -288,7 +295,7 @@ func (r *Recorder) nameOf(callee *registry.CalleeInfo) instanceName {
 	return instanceName{name: cmp.Or(name, "session "+strconv.FormatUint(uint64(callee.Session), 10)), router: callee.Replica, since: registry.StampTime(callee.Stamp)}
 }
 
-// compareActive returns the take-overs since the last comparison.
+// compareActive returns history entries for the changes of subject's active instance since the previous call.
 func (r *Recorder) compareActive(subject view.Subject, state *subjectState) []incidents.Change {
 	key := keyOf(subject)
 	kind := incidents.Moved
@@ -321,8 +328,9 @@ func (r *Recorder) compareActive(subject view.Subject, state *subjectState) []in
 	return changes
 }
 
-// limitAlike keeps at most maxAlike of the changes that differ only in their procedure. The last of them stands for the
-// others. The end of a listed outage is always kept, or that outage would seem to last.
+// limitAlike keeps at most maxAlike of the changes that differ only in their procedure. The last kept change gets More set,
+// and represents the dropped ones. The end of an outage is always kept if its beginning was, or that outage would seem to
+// continue.
 func (r *Recorder) limitAlike(changes []incidents.Change) []incidents.Change {
 	type likeness struct {
 		kind           incidents.Kind

@@ -14,17 +14,19 @@ import (
 
 // coverage compares the instances of a service with the procedures that are expected of them.
 type coverage struct {
-	// listed are the procedures that the manifest names exactly, and served those of the instances that get calls.
+	// listed holds the procedures that the WampService names by exact URI. served holds the procedures registered by the
+	// instances that get calls.
 	listed   []cluster.ProcedureKey
 	served   map[cluster.ProcedureKey]bool
 	optional func(cluster.ProcedureKey) bool
-	// patterns are the pattern registrations of the service, and serving returns the registration that gets the calls
-	// of a URI.
+	// patterns maps the IDs of the service's pattern registrations to their keys. serving returns the ID of the registration
+	// that gets the calls of a URI.
 	patterns map[wamp.ID]cluster.ProcedureKey
 	serving  func(uri string) wamp.ID
 }
 
-// coverageOf returns the coverage of a service whose calls go to the given instances.
+// coverageOf returns the data for finding the missing procedures of a service. serving lists the instances that get its
+// calls.
 func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster.ProcedureInfo, serving []*instance) coverage {
 	c := coverage{
 		listed:   r.realms.Node.ListedProcedures(service),
@@ -44,8 +46,8 @@ func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster
 	return c
 }
 
-// without returns the sorted URIs of the wanted procedures that are not optional, and neither in has nor served by a
-// pattern in has.
+// lacking returns the sorted URIs of the procedures in wanted that the set has does not cover, either directly or by a
+// pattern. It skips optional procedures.
 func (c coverage) without(wanted iter.Seq[cluster.ProcedureKey], has map[cluster.ProcedureKey]bool) (uris []string) {
 	registered := func(key cluster.ProcedureKey) bool {
 		if has[key] || key.Match != cluster.Exact {
@@ -63,7 +65,7 @@ func (c coverage) without(wanted iter.Seq[cluster.ProcedureKey], has map[cluster
 	return uris
 }
 
-// describeLacks sets what an instance lacks in its state.
+// describeLacks fills in the fields of state that list the procedures which instance i has not registered.
 func (c coverage) describeLacks(state *v1alpha1.RouterInstanceState, i *instance) {
 	served := c.without(maps.Keys(c.served), i.procedures)
 	state.Lacks = len(served)
@@ -73,8 +75,8 @@ func (c coverage) describeLacks(state *v1alpha1.RouterInstanceState, i *instance
 	state.LackedListed = v1alpha1.NewURIList(listed[:min(len(listed), v1alpha1.MaxLackedProcedures)]...)
 }
 
-// missing returns the sorted URIs of the procedures that are listed or registered, and not served. With allServed, each
-// registered procedure counts as served.
+// missing returns the sorted URIs of the procedures that the WampService lists or some instance has registered, but that no
+// serving instance offers. If allServed is true, every registered procedure is treated as offered.
 func (c coverage) missing(registered []cluster.ProcedureInfo, allServed bool) []string {
 	all := make(map[cluster.ProcedureKey]bool, len(registered))
 	for i := range registered {

@@ -9,20 +9,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// maxCrashing is how many crashed instances are followed.
+// maxCrashing is the most instances whose crashes are tracked at a time.
 const maxCrashing = 1024
 
-// formerInstance is an instance that has left a subject, as its own router saw that.
+// formerInstance records how an instance has left a service or procedure, as seen by the router that it was connected to.
 type formerInstance struct {
 	view.Subject
 	Session  string           `json:"session"`
 	Instance string           `json:"instance"`
 	Ending   incidents.Ending `json:"ending"`
-	// Stayed is how long the session was an instance.
+	// Stayed is how long the instance was registered.
 	Stayed time.Duration `json:"stayed"`
 }
 
-// recordDepartures records how instances have left, here or at another router.
+// recordDepartures adds a SessionEnded entry to the history for each session in all, and counts the crashes. The sessions
+// may have been at any router.
 func (r *Recorder) recordDepartures(all []formerInstance) {
 	now := time.Now()
 	recorded := map[string]bool{}
@@ -40,7 +41,7 @@ func (r *Recorder) recordDepartures(all []formerInstance) {
 	}
 }
 
-// crashes has the recent crashes in the whole cluster, by instance. It is safe for concurrent use.
+// crashes tracks the recent crashes of each instance in the whole cluster. It is safe for concurrent use.
 type crashes struct {
 	mu     sync.Mutex
 	series map[crashing]*view.Repeats
@@ -58,7 +59,7 @@ func (c *crashes) add(left *formerInstance, now time.Time) {
 	series := c.series[key]
 	switch {
 	case series != nil && now.Add(-left.Stayed).Before(series.Last.Add(-2*settleTime)):
-		return // no restart, but another process with the same name
+		return // not a restart, but a concurrent process with the same instance name
 	case series == nil && len(c.series) == maxCrashing:
 		return
 	case series == nil:
@@ -71,7 +72,7 @@ func (c *crashes) add(left *formerInstance, now time.Time) {
 	series.Add(left.Instance, now, view.MaxCrashPause)
 }
 
-// find returns the problems of the instances that keep crashing, if their subject is still declared.
+// find returns a problem for each instance that keeps crashing, if its service or procedure is still declared.
 func (c *crashes) find(r *Reporter) (found []view.Problem) {
 	now := time.Now()
 	c.mu.Lock()

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 )
 
-// recordDelays adds the procedures whose calls have delayed a handover to the history. A handover that keeps waiting is
-// reported again, which extends its entry. Called with mu held.
+// recordDelays adds a history entry for each procedure whose calls have delayed a handover. If the same handover is still
+// waiting, its entry is extended instead. Called with mu held.
 func (r *Recorder) recordDelays(now time.Time) {
 	maps.DeleteFunc(r.delays, func(_ view.Subject, c *incidents.Change) bool { return now.Sub(c.Until) > incidents.DelayRepeatsWithin })
 	for _, group := range r.reporter.realms.Calls.Groups(calllog.HandoverDelayed) {

@@ -18,15 +18,16 @@ import (
 )
 
 const (
-	// suggestionValid is how long the nearest URI is reused while calls of the unknown one continue.
+	// suggestionValid is how long the "did you mean" suggestion for an unknown URI is cached while calls of that URI
+	// continue.
 	suggestionValid = time.Minute
-	// searchEvery is the shortest time between two searches, and searchedAtOnce the most URIs in one. A search reads
-	// all procedures, and clients choose how many unknown URIs there are.
+	// searchEvery is the shortest time between two searches for similar URIs, and searchedAtOnce the most unknown URIs in
+	// one search. Both are limited because a search reads all procedures, and clients can call any number of unknown URIs.
 	searchEvery    = time.Second
 	searchedAtOnce = 8
 )
 
-// suggestions has the nearest registered URI of each unknown one.
+// suggestions caches, for each unknown URI that clients have called, the most similar registered URI.
 type suggestions struct {
 	mu       sync.Mutex
 	byKind   map[view.CallKind]suggestion
@@ -54,7 +55,7 @@ func EndedCalls(r *Reporter) *view.EndedCalls {
 	return out
 }
 
-// completeGroup adds the service of a group, and the permission that its calls lack.
+// completeGroup fills in the service of a group of failed calls and, if they were denied, the permission that they lack.
 func (r *Reporter) completeGroup(group *view.CallGroup) {
 	if declared := group.Declared; declared != nil {
 		d := r.realms.Node.Declaration(clusterKey(admin.ProcedureKey{Realm: declared.Realm, Match: declared.Match, URI: declared.URI}))
@@ -71,8 +72,8 @@ func (r *Reporter) completeGroup(group *view.CallGroup) {
 	}
 }
 
-// explainDenial sets the permission that denied calls lack. It proposes none that gives all clients of a role the URI of
-// one of them.
+// explainDenial sets group.Permission to a permission that would allow the denied calls, or else explains the denial in
+// group.Detail. It never proposes a permission that would open one client's own URI to all clients of the role.
 func explainDenial(group *view.CallGroup, role *auth.Role) {
 	own := role.ForClient(group.AuthID, group.Attributes)
 	call := access.Request{Action: auth.Call, URI: group.URI}
@@ -91,8 +92,8 @@ func explainDenial(group *view.CallGroup, role *auth.Role) {
 	}
 }
 
-// withPlaceholders returns the called URI with placeholders where it names the caller's authid, or its value of an
-// attribute.
+// withPlaceholders returns the called URI of group, with placeholders in place of the components that equal the caller's
+// authid or its value of attribute.
 func withPlaceholders(group *view.CallGroup, attribute string) string {
 	components := strings.Split(group.URI, ".")
 	replace := func(value, placeholder string) {
@@ -110,7 +111,7 @@ func withPlaceholders(group *view.CallGroup, attribute string) string {
 // plainURI matches URIs that YAML reads as the same text without quotes. The dot rules out words such as true.
 var plainURI = regexp.MustCompile(`^[A-Za-z][\w-]*(\.[\w-]+)+$`)
 
-// yamlText returns a URI, which a client has chosen, as one scalar of YAML.
+// yamlText returns uri as one YAML scalar. It quotes uri if necessary, since a client has chosen it.
 func yamlText(uri string) string {
 	if plainURI.MatchString(uri) {
 		return uri
@@ -118,7 +119,8 @@ func yamlText(uri string) string {
 	return strconv.Quote(uri)
 }
 
-// add sets Nearest in groups, of which it searches for the first ones first.
+// add sets the field Nearest of each group to the most similar registered URI. Searches are rate-limited, and earlier groups
+// have priority.
 func (s *suggestions) add(node *cluster.Node, groups []*view.CallGroup) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

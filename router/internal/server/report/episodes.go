@@ -13,25 +13,26 @@ import (
 const (
 	// episodePause is the time without a failed call after which a further failure begins a new entry of the history.
 	episodePause = 15 * time.Second
-	// maxNewEpisodes is how many problems one step records. One fault can give thousands of procedures a problem.
+	// maxNewEpisodes is the most problems that are added to the history in one sampling interval. One fault can give
+	// thousands of procedures a problem.
 	maxNewEpisodes = 20
 )
 
-// episodeKey identifies a problem in the history, where a service stands for all its procedures.
+// episodeKey identifies a problem in the history. All procedures of a service share the key of the service.
 type episodeKey struct {
 	subject view.Subject
 	reason  view.Reason
 }
 
-// episode is a current problem.
+// episode tracks how one ongoing problem has been recorded in the history.
 type episode struct {
-	// change is its entry in the history. Kind is empty until it is recorded.
+	// change is the problem's latest entry in the history. Its Kind is empty until the problem is recorded.
 	change incidents.Change
-	// settled reports that a problem without failures needs no further attention.
+	// settled is true if recordState need not add a history entry: it has done so, or the problem is older than the router.
 	settled bool
-	// recovered reports a step with calls and without a failure since the last failure.
+	// recovered is true if, since the last failure, a sampling interval has had calls but no failure.
 	recovered bool
-	// recorded has the IDs of the episode's entries in the history. Each further kind of failure adds an entry.
+	// recorded holds the IDs of the problem's entries in the history. Each further kind of failure adds an entry.
 	recorded []string
 }
 
@@ -42,12 +43,13 @@ func episodeOf(p *view.Problem) episodeKey {
 	return episodeKey{p.Subject, p.Reason}
 }
 
-// concernsCalls reports whether an episode consists of failed calls.
+// concernsCalls reports whether the problem consists of failed, unserved or denied calls.
 func (k episodeKey) concernsCalls() bool {
 	return k.reason == view.CallsFail || k.reason == view.CallsUnserved || k.reason == view.CallsDenied
 }
 
-// recordProblems adds the problems at the end of a step to the history. Called with mu held.
+// recordProblems adds the problems found at the end of a sampling interval to the history. steps holds the calls of that
+// interval. Called with mu held.
 func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*stepCalls, now time.Time) {
 	latest := map[episodeKey]*view.Problem{}
 	for i := range found {
@@ -67,8 +69,8 @@ func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*
 			r.episodes[key] = e
 		}
 		switch p.Reason {
-		case view.NoCallee, view.StandbyMissing, view.PolicyDiffers, view.GuaranteeLimited: // other changes show the cause
-		case view.AuthenticatorSilent: // it may be answering other routers
+		case view.NoCallee, view.StandbyMissing, view.PolicyDiffers, view.GuaranteeLimited: // not recorded: other history entries show the cause
+		case view.AuthenticatorSilent: // not recorded: the authenticator may be answering other routers
 		case view.NoUsableCallee, view.CalleesFailing, view.ProceduresMissing, view.CallsSlow, view.JobNotRunning, view.AuthenticatorMissing,
 			view.JobBehindHistory:
 			r.recordState(key, e, p, first, now)
@@ -78,8 +80,8 @@ func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*
 	}
 }
 
-// recordState records a problem without failures once, when it has lasted for a step. One that the router found when
-// it started is no change.
+// recordState records a problem that is a lasting condition, not a series of failures. It adds one history entry when the
+// problem has lasted for a sampling interval. It skips a problem that already existed when the router started.
 func (r *Recorder) recordState(key episodeKey, e *episode, p *view.Problem, first bool, now time.Time) {
 	switch {
 	case first:
@@ -92,7 +94,8 @@ func (r *Recorder) recordState(key episodeKey, e *episode, p *view.Problem, firs
 	}
 }
 
-// recordFailures records or extends a problem that consists of failures. step may be nil.
+// recordFailures adds or extends the history entry of a problem that consists of failures. step holds the calls of the last
+// sampling interval, and may be nil.
 func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, step *stepCalls, now time.Time) {
 	last := cmp.Or(p.Last, now)
 	began := cmp.Or(p.Since, last)
@@ -118,7 +121,8 @@ func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, s
 	}
 }
 
-// isNews reports whether a step has failed calls of an episode that no change of the instances explains.
+// hasUnexplainedFailures reports whether step has failed calls of the kind in key that no recent outage or change of
+// instances explains.
 func (r *Recorder) isNews(key episodeKey, step *stepCalls) bool {
 	state := cmp.Or(r.subjects[key.subject], &subjectState{})
 	switch key.reason {
@@ -131,8 +135,9 @@ func (r *Recorder) isNews(key episodeKey, step *stepCalls) bool {
 	return others > step.lost || step.lost > 0 && time.Since(state.disturbed) > aftermath
 }
 
-// withinStep returns a problem of failing calls with the counts of one step, because those of the last minute may
-// mostly have an earlier cause. It leaves out the calls that were lost with a recorded change.
+// withinStep returns a copy of a CallsFail problem with only the counts of step, the last sampling interval, because the
+// failures of the last minute may mostly have an earlier cause. It omits lost calls that a recent change of instances
+// explains. It returns other problems unchanged.
 func (r *Recorder) withinStep(key episodeKey, p *view.Problem, step *stepCalls) *view.Problem {
 	if p.Reason != view.CallsFail {
 		return p
@@ -145,7 +150,8 @@ func (r *Recorder) withinStep(key episodeKey, p *view.Problem, step *stepCalls) 
 	return &current
 }
 
-// isOfRejections reports whether a problem is that of a callee which rejects calls. The steps count only failed calls.
+// isRejectionProblem reports whether p is about a callee that rejects calls (view.IsRejection). stepCalls does not count
+// such calls as failed.
 func isOfRejections(p *view.Problem) bool { return p.Reason == view.CallsFail && p.Calls == nil }
 
 // idOf returns the ID of a problem's entry in the history.
@@ -169,7 +175,8 @@ func (r *Recorder) beginEpisode(key episodeKey, e *episode, p *view.Problem, at,
 	}
 }
 
-// failingSince returns the time of the recorded problem that the failed calls of a subject count for, or zero.
+// failingSince returns the time of the history entry for subject's ongoing problem of failing calls, or the zero time if
+// there is none.
 func (r *Recorder) failingSince(subject view.Subject, now time.Time) time.Time {
 	for _, reason := range []view.Reason{view.CallsDenied, view.CallsFail, view.CallsUnserved} {
 		e := r.episodes[episodeKey{subject, reason}]

@@ -19,7 +19,7 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 	out := v1alpha1.RouterFigures{Replica: r.realms.Replica}
 	load := r.Load().Procedures
 	if of != nil {
-		declared := r.realms.Node.DeclaredAs(clusterKey(*of)) // a pattern of a service counts for its procedures
+		declared := r.realms.Node.DeclaredAs(clusterKey(*of)) // a procedure that matches a service's pattern is counted under that pattern
 		load = slices.DeleteFunc(load, func(p v1alpha1.RouterProcedureLoad) bool {
 			return clusterKey(admin.ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}) != declared
 		})
@@ -55,7 +55,7 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 // FiguresOf implements admin.Source.
 func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.RouterFigures {
 	out := v1alpha1.RouterFigures{Replica: r.realms.Replica}
-	var ids []wamp.ID // the request has hashes of names, and the answer has names
+	var ids []wamp.ID // registrations holds hashes of names, and a hash may match several procedures
 	for _, hash := range registrations {
 		ids = append(ids, r.realms.Node.ProcedureIDsWithHash(wamp.ID(hash))...)
 	}
@@ -100,7 +100,7 @@ func times(c *latency.Counts) v1alpha1.RouterTimes {
 	return v1alpha1.RouterTimes{Count: c.Count, Short: c.Zero, Seconds: c.Seconds, Buckets: c.Buckets}
 }
 
-// calleeFigures returns the figures of the callees of a procedure that are connected here.
+// calleeFigures returns the call statistics of a procedure's callees at this router.
 func (r *Reporter) calleeFigures(of *admin.ProcedureKey, id wamp.ID) (all []v1alpha1.RouterCalleeFigures) {
 	here := r.realms.Replica
 	for _, callee := range r.Procedure(*of).Callees {
@@ -128,8 +128,8 @@ func (r *Reporter) calleeFigures(of *admin.ProcedureKey, id wamp.ID) (all []v1al
 	return all
 }
 
-// coveredFigures returns the figures of a procedure that a pattern of a service selects, and nothing for others.
-// Callers' routers count by the pattern, so these are the sums of the callees here.
+// coveredFigures returns the call statistics of a procedure that is declared only by a pattern of a WampService, and nil for
+// any other procedure. Callers' routers count only by pattern, so it sums the statistics of this router's callees.
 func (r *Reporter) coveredFigures(in *realms.Realm, id wamp.ID, callees bool) []v1alpha1.RouterProcedureFigures {
 	info, registered := in.Cluster.Registration(id)
 	if !registered {

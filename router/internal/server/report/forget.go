@@ -8,18 +8,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 )
 
-// Forget drops what the recorder has kept for long enough. It must be called about once a minute.
+// Forget drops expired history entries, earlier roles and remembered procedures. It must be called about once a minute.
 func (r *Recorder) Forget() {
 	now := time.Now()
 	r.Past.forget(now)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.log.Expire(now) {
-		r.changes++ // the log of incidents drops its lines
+		r.changes++ // makes logIncidents forget the expired incidents
 	}
 }
 
-// forget drops the earlier roles, and the procedures that were neither registered nor called for procedureKept.
+// forget drops the role versions that were replaced more than roleKept ago, and the procedures that were neither registered
+// nor called for procedureKept.
 func (p *Past) forget(now time.Time) {
 	for key := range p.Realms.Node.DeclaredKeys {
 		p.renew(key, now)
@@ -34,13 +35,15 @@ func (p *Past) forget(now time.Time) {
 	})
 }
 
-// renew reports whether a procedure is remembered, and then keeps it for longer.
+// renew reports whether p remembers that a procedure has been registered. If so, it sets the procedure's time of last use to
+// now.
 func (p *Past) renew(key cluster.ProcedureKey, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, generation := range []map[cluster.ProcedureKey]*time.Time{p.newer, p.older} {
 		if last := generation[key]; last != nil {
-			*last = now // an assignment to the map would keep the caller's strings
+			// Assigning to the map would replace its key, and so retain the caller's strings.
+			*last = now
 			return true
 		}
 	}

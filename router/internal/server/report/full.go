@@ -7,14 +7,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// refusals follows one counter of the requests that a full router has refused.
+// refusals tracks when a counter of refused requests has grown, and groups the increases into bursts.
 type refusals struct {
-	// before is the counter at the beginning of the series, and count its latest value.
+	// before is the counter's value when the current burst of refusals began, and count its latest value.
 	before, count uint64
 	since, last   time.Time
 }
 
-// update adds the current value of the counter, and reports whether it has grown within view.RecentFor.
+// update records count, the current number of refusals, and reports whether that number has grown within view.RecentFor.
 func (r *refusals) update(count uint64, now time.Time) bool {
 	if count > r.count {
 		if now.Sub(r.last) > view.RecentFor {
@@ -27,8 +27,8 @@ func (r *refusals) update(count uint64, now time.Time) bool {
 	return now.Sub(r.last) <= view.RecentFor
 }
 
-// fullness finds that the router has reached a limit of all its clients together. A limit of one session or address
-// is not the router's problem.
+// capacityMonitor detects that the router refuses clients because of limits.memory or limits.connections. It ignores limits
+// per session or address, which do not mean that the router is full.
 type fullness struct {
 	clients             *transport.Stats
 	memory, connections refusals

@@ -9,26 +9,28 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 )
 
-// Calls count for a change if they end between prelude before it and aftermath after it. Calls of a silent instance
-// time out before it is replaced, and a call that has waited ends some time after the take-over.
+// Calls are attributed to a change, such as a take-over, if they end at most impactBefore before it or impactAfter after it.
+// Calls to an unresponsive instance time out before it is replaced, and a queued call ends some time after the take-over.
 const (
 	prelude   = 10 * time.Second
 	aftermath = 15 * time.Second
 )
 
-// batch is calls of one subject that ended in one step.
+// batch counts calls of one service or procedure that ended in one sampling interval.
 type batch struct {
 	incidents.Impact
-	// rejected reports that a handler has raised an exception for each call, or a router has refused or denied it. At is
-	// then the time of the last call. A later take-over does not explain such calls, so a router counts them only for a problem.
+	// rejected is true if each call failed because the callee raised an exception, or because a router refused or denied it.
+	// At is then the time of the last call. A later take-over does not explain such calls, so they are attributed only to a
+	// recorded problem.
 	rejected bool
-	// lost reports that a router has ended one of the calls, or has lost its callee.
+	// lost is true if a router has ended at least one of the calls, or has lost its callee.
 	lost bool
-	// listed reports that the history has the calls as unexplained.
+	// listed is true if the history lists the calls as unexplained failures.
 	listed bool
 }
 
-// addBatches adds the calls of a step. lastRejection may be zero.
+// addBatches appends the calls of one sampling interval to s.unattributed, with the rejected calls in a separate batch.
+// lastRejection may be zero.
 func (s *subjectSeries) addBatches(subject view.Subject, step *stepCalls, lastRejection, now time.Time) {
 	rest := step.effect
 	if n := step.raised + step.refused + step.denied; n > 0 {
@@ -40,7 +42,8 @@ func (s *subjectSeries) addBatches(subject view.Subject, step *stepCalls, lastRe
 	s.unattributed = append(s.unattributed, batch{Impact: incidents.Impact{At: now, Subject: subject, Effect: rest}, lost: step.lost > 0})
 }
 
-// lastRejections returns when a call of each subject was last rejected; see batch.
+// lastRejections maps services and procedures to the time of their last call that raised an exception, or was refused or
+// denied. It covers the last two sampling intervals.
 func (r *Recorder) lastRejections() map[view.Subject]time.Time {
 	last := map[view.Subject]time.Time{}
 	for _, cause := range []calllog.Cause{calllog.RuntimeError, calllog.Refused, calllog.PermissionRemoved} {
@@ -57,7 +60,8 @@ func (r *Recorder) lastRejections() map[view.Subject]time.Time {
 	return last
 }
 
-// firstFailure returns the time of the first unattributed failures, but no time after the last failure.
+// firstFailure returns the time of the earliest failed calls that are not yet attributed to a history entry, or last if that
+// is earlier.
 func (s *subjectSeries) firstFailure(last time.Time) time.Time {
 	for _, b := range s.unattributed {
 		if b.Failed > 0 && b.At.Before(last) {
@@ -67,8 +71,9 @@ func (s *subjectSeries) firstFailure(last time.Time) time.Time {
 	return last
 }
 
-// attribute counts the latest calls of a subject for its last change, for its problem, or for the last router that left.
-// Other failures are recorded as unexplained, because they may belong to what another router has found.
+// attribute adds the latest calls of subject to the history entry that explains them: its last change of instances, its
+// ongoing problem, or the last router that left. Other failures are recorded as unexplained, because an entry in another
+// router's history may explain them.
 func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now time.Time) {
 	problem := incidents.Impact{At: r.failingSince(subject, now), Subject: subject}
 	change := problem
@@ -110,8 +115,9 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 	}
 }
 
-// recordLoss records calls that were lost a step ago without any change, and returns their time or zero. A handover ends
-// long streams also if the same instance stays active. No client can cause that, so one call is enough for an entry.
+// recordLoss adds a history entry for calls that were lost in an earlier sampling interval without any change of instances.
+// It returns their time, or the zero time if there are none. Such losses occur because a handover ends long streams even if
+// the same instance stays active. No client can cause that, so one call is enough for an entry.
 func (r *Recorder) recordLoss(series *subjectSeries, now time.Time) time.Time {
 	for _, b := range series.unattributed {
 		if b.lost && b.At.Before(now) && r.newEpisodes < maxNewEpisodes {

@@ -10,26 +10,28 @@ import (
 )
 
 const (
-	// logDelay is how long after a change its incident is logged, so that the line has what belongs together.
+	// logDelay is how long after a change its incident is logged, so that related changes appear in the same log line.
 	logDelay = time.Second
-	// overAfter is the time after its last change in which an incident can still grow.
+	// overAfter is the time after an incident's last change at which the incident is considered over.
 	overAfter = aftermath + view.SeriesStep
-	// maxLoggedSummary is how many bytes of a summary are logged. Clients choose the names in it.
+	// maxLoggedSummary is how many bytes of an incident's summary are logged. The limit is needed because clients choose the
+	// names in a summary.
 	maxLoggedSummary = 1024
 )
 
-// incidentLog writes the incidents of a router's own history to its log. Each gets a line when it begins. One that has
-// become a failure, or a failure with a further take-over, gets another at once. One whose summary has changed gets another
-// when it is over.
+// incidentLog writes the incidents of a router's own history to its log. An incident is logged when it begins. It is logged
+// again at once if its severity changes, or if it is a failure and has a further take-over. It is also logged when it is
+// over, if its summary has changed.
 type incidentLog struct {
 	logger *slog.Logger
 	limit  loglimit.Limit
-	// version is that of the history when it was last read.
+	// version is the value of Recorder.changes when the history was last read.
 	version uint64
-	// lines has what was logged of each incident. Those that ended before settled are not looked at again.
+	// lines maps each incident to the line that was last logged for it. An incident that is not in lines is skipped if it
+	// ended before settled.
 	lines   map[incidentKey]loggedLine
 	settled time.Time
-	// due is when the next incident is over, or zero.
+	// due is the earliest time at which an ongoing incident will be over, or zero if none is ongoing.
 	due time.Time
 }
 
@@ -44,7 +46,8 @@ type incidentKey struct {
 type loggedLine struct {
 	severity incidents.Severity
 	summary  string
-	// takeOver is the time of the latest take-over of a failure, in Unix nanoseconds, or 0.
+	// takeOver is the time of the incident's latest take-over, in Unix nanoseconds. It is 0 if there was none, or if the
+	// severity is not Failure.
 	takeOver int64
 }
 
@@ -59,7 +62,7 @@ func lineFor(incident *incidents.Incident) loggedLine {
 	return line
 }
 
-// logIncidents logs the incidents that are new or over. With final, all are over.
+// logIncidents logs the incidents that are new or have changed. If final is true, it treats all incidents as over.
 func (r *Recorder) logIncidents(final bool) {
 	l := &r.incidentLog
 	now := time.Now()
@@ -96,7 +99,8 @@ func (r *Recorder) logIncidents(final bool) {
 	l.settled = now.Add(-longWindow)
 }
 
-// lineOf returns what was logged of an incident. An earlier event may have joined it since.
+// lineOf returns the line that was last logged for incident, and reports whether there is one. It tries the key of each
+// event, because an earlier event may since have become the incident's first.
 func (l *incidentLog) lineOf(incident *incidents.Incident) (loggedLine, bool) {
 	for i := range incident.Events {
 		line, known := l.lines[keyOfEvent(&incident.Events[i])]

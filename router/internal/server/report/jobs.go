@@ -16,29 +16,30 @@ import (
 )
 
 const (
-	// askingPause is the longest time between two answers to a session that keeps asking for a lease. A router answers
-	// after a fifth of the longest leaseDuration.
+	// leaseRequestInterval is the longest time between two answers to a session that keeps requesting a lease. A router
+	// answers each request within a fifth of the longest leaseDuration.
 	askingPause = 15 * time.Second
-	// refusedPause is that time for a session whose requests are refused.
+	// refusedRequestInterval is the longest time between two refused lease requests of a session that keeps trying.
 	refusedPause = 5 * time.Second
 )
 
-// Jobs follows the calls about leases of the sessions here, to find jobs that fail or run nowhere.
+// Jobs tracks the lease requests of this router's sessions, to find jobs that fail or run in no instance.
 //
-// Only the router of the holder sees a short lease. So each router tells the others which leases were released, and
-// a job counts as running nowhere only if all routers do so.
+// A lease that is held only briefly is seen only by the holder's router. So each router tells the others which leases were
+// released. A job is reported as not running only if all routers send these reports.
 type Jobs struct {
 	mu sync.Mutex
-	// accepted has the jobs whose requests name a lease, and refused the last request of a session that named none.
+	// accepted holds the jobs whose lease requests are valid. refused holds the last refused lease request of each session.
 	accepted map[jobKey]*job
 	refused  map[wamp.ID]*refusedJob
-	// released are the leases that were released here since takeReleased.
+	// released is the set of leases that this router's sessions have released since the last takeReleased.
 	released map[cluster.ProcedureKey]bool
-	// ran is when the lease of a subject was last known to be held. It has the subjects of accepted.
+	// ran maps each service or procedure whose lease a local session waits for to the last time at which that lease was
+	// known to be held.
 	ran map[view.Subject]time.Time
-	// complete reports that all other routers tell of their releases.
+	// complete is true if all other routers report the leases that their sessions release.
 	complete bool
-	// gaps has the recent gaps of the jobs here, by the procedure of their lease.
+	// gaps maps the procedure that names a job's lease to the recent gaps in the events that the job reads.
 	gaps map[cluster.ProcedureKey][]view.Reading
 }
 
@@ -48,10 +49,11 @@ type jobKey struct {
 }
 
 type job struct {
-	// waiting is since when the session has asked without getting the lease. It is zero while it has the lease.
+	// waiting is when the session began to wait for the lease, or zero while it holds the lease. last is the time of the
+	// router's last answer to it.
 	waiting, last time.Time
 	failures      view.Repeats
-	// readings are those of the last call. The slice is replaced, never changed.
+	// readings is the job's progress in each topic, as of its last lease request. The slice is replaced, never modified.
 	readings []contract.Reading
 }
 
@@ -70,7 +72,7 @@ func NewJobs() *Jobs {
 	}
 }
 
-// Note adds an event. It never blocks for long.
+// Note records an event of a job, such as a granted or released lease. It never blocks for long.
 func (j *Jobs) Note(e contract.JobEvent) {
 	now := time.Now()
 	key := jobKey{e.Session, cluster.ProcedureKey{Realm: e.Realm, Match: e.Match, URI: e.URI}}
@@ -91,7 +93,7 @@ func (j *Jobs) Note(e contract.JobEvent) {
 		}
 		known.noteAnswer(e.Kind == contract.JobHolds, now)
 		delete(j.refused, e.Session)
-	case known == nil: // any client may make these calls, for any URI
+	case known == nil: // ignored: any client can report a release or failure, for any URI
 	case e.Kind == contract.JobFailed:
 		known.failures.Add("", now, view.MaxJobPause)
 	case known.waiting.IsZero():
@@ -120,7 +122,7 @@ func (j *Jobs) noteRefusal(key jobKey, now time.Time) {
 	known.last = now
 }
 
-// takeReleased returns the leases that were released here since its last call.
+// takeReleased returns the leases that this router's sessions have released since the previous call.
 func (j *Jobs) takeReleased() []cluster.ProcedureKey {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -129,7 +131,7 @@ func (j *Jobs) takeReleased() []cluster.ProcedureKey {
 	return released
 }
 
-// noteRan notes that the leases of subjects have just been held.
+// noteRan records that the leases of the given services or procedures were held until just now.
 func (j *Jobs) noteRan(subjects []view.Subject) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -146,7 +148,8 @@ func (j *Jobs) setComplete(complete bool) {
 	j.complete = complete
 }
 
-// current returns copies of the jobs, and forgets those whose sessions have stopped asking.
+// current returns copies of the accepted jobs, and of the jobs whose lease requests have been refused for
+// view.JobAbsentAfter. It forgets jobs whose sessions have stopped requesting the lease.
 func (j *Jobs) current(now time.Time) (map[jobKey]job, map[wamp.ID]refusedJob) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -165,12 +168,13 @@ func (j *Jobs) current(now time.Time) (map[jobKey]job, map[wamp.ID]refusedJob) {
 	return accepted, refused
 }
 
-// find returns the problems of the jobs. It holds no lock of Jobs while it asks the cluster, whose answers call Note.
+// find returns the problems of jobs that fail or do not run. It does not hold j.mu while it queries the cluster node,
+// because the node calls Note when it answers lease requests.
 func (j *Jobs) find(r *Reporter) []view.Problem {
 	now := time.Now()
 	accepted, refused := j.current(now)
 	var found []view.Problem
-	waiting := map[view.Subject]jobKey{} // the job that has waited longest
+	waiting := map[view.Subject]jobKey{} // for each subject, the job that has waited longest
 	held := map[view.Subject]bool{}
 	for key, one := range accepted {
 		subject, declared := r.subjectOf(key.procedure)
@@ -200,8 +204,8 @@ func (j *Jobs) find(r *Reporter) []view.Problem {
 	return append(found, r.ofRefusedJobs(refused)...)
 }
 
-// leaseIsHeld reports whether a session has the lease that a procedure stands for. The procedures of a pool follow no
-// election, so only the key of their service finds it.
+// leaseIsHeld reports whether any session holds the lease of procedure or of its service. The procedures of a pool have no
+// active instance, so a pool's lease is found only under the key of its service.
 func (r *Reporter) leaseIsHeld(subject view.Subject, procedure cluster.ProcedureKey) bool {
 	node := r.realms.Node
 	if subject.Service != "" && node.LeaseOf(registry.ServiceKey(subject.Realm, subject.Service)).Session != 0 {
@@ -210,8 +214,8 @@ func (r *Reporter) leaseIsHeld(subject view.Subject, procedure cluster.Procedure
 	return node.LeaseOf(procedure).Session != 0
 }
 
-// idleSubjects notes whether the leases that sessions here wait for are held. It returns those that nobody has held for
-// view.JobAbsentAfter, with the time of their last holder.
+// idleSubjects returns the services and procedures whose lease has had no holder for view.JobAbsentAfter, each with the time
+// at which it was last held. held says, for each lease that a local session waits for, whether it is held now.
 func (j *Jobs) idleSubjects(held map[view.Subject]bool, now time.Time) map[view.Subject]time.Time {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -231,7 +235,8 @@ func (j *Jobs) idleSubjects(held map[view.Subject]bool, now time.Time) map[view.
 	return idle
 }
 
-// ofRefusedJobs returns the problems of the callees whose requests are refused. Those of other clients do not count.
+// refusedJobProblems returns a problem for each session in refused, whose lease requests keep being refused. It skips
+// sessions that are not callees of the procedure that they named.
 func (r *Reporter) ofRefusedJobs(refused map[wamp.ID]refusedJob) (found []view.Problem) {
 	for session, one := range refused {
 		info, _ := r.realms.Node.Procedure(one.procedure)
@@ -248,7 +253,8 @@ func (r *Reporter) ofRefusedJobs(refused map[wamp.ID]refusedJob) (found []view.P
 	return found
 }
 
-// instanceName returns the name of a session here, and reports whether it is connected.
+// instanceName returns the instance name, or else the authid, of a session at this router, and reports whether the session
+// is connected.
 func (r *Reporter) instanceName(id wamp.ID) (string, bool) {
 	s, _, _, connected := r.realms.Session(id)
 	if !connected {

@@ -10,10 +10,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// breaksApart is the time without a break after which the next one begins a new entry in the history.
+// breaksApart is how long a link between routers must stay up for its next break to get a new entry in the history.
 const breaksApart = time.Minute
 
-// linkTroubles returns the links of this router that have recently broken, or are slow.
+// unhealthyLinks returns this router's links that have recently broken, are slow, or lead to a router that keeps restarting.
 func (r *Reporter) linkTroubles() []view.LinkTrouble {
 	var found []view.LinkTrouble
 	for _, peer := range r.realms.Node.LinkHealth() {
@@ -32,20 +32,22 @@ func (r *Reporter) linkTroubles() []view.LinkTrouble {
 	return found
 }
 
-// linkState is the link to another router as the last comparison found it.
+// linkState is the Recorder's last known state of the link to another router.
 type linkState struct {
 	total uint64
-	// entry is the link's latest entry in the history, and breaks is the number that it states.
+	// entry is the link's latest entry in the history, and breaks is the number of breaks that this entry reports.
 	entry  incidents.Change
 	breaks uint64
 }
 
-// compareLinks records the breaks since the last comparison. It is called after compareMembers.
+// compareLinks adds the breaks of links to other routers since its previous call to the history. Call it after
+// compareMembers.
 func (r *Recorder) compareLinks() {
 	present := map[string]linkState{}
 	for _, peer := range r.reporter.realms.Node.LinkHealth() {
 		state := r.links[peer.Replica]
-		// The loss of a router already states that its links broke, but not that the network has stopped one connection.
+		// Skip the breaks of links to a lost router, which its RouterLost entry implies. That entry does not reveal that the
+		// network has blocked a single connection, so always record DeadConnection.
 		if peer.Total > state.total && (peer.Latest.Reason == linkhealth.DeadConnection || r.isMemberSince(peer.Replica, peer.Latest.Last)) {
 			r.recordBreaks(&state, &peer)
 		}
@@ -55,7 +57,7 @@ func (r *Recorder) compareLinks() {
 	r.links = present
 }
 
-// isMemberSince reports whether no loss of a router was recorded after a time.
+// isMemberSince reports whether the router named replica has been in the cluster without interruption since the given time.
 func (r *Recorder) isMemberSince(replica string, since time.Time) bool {
 	for _, m := range r.members {
 		if m.Replica == replica && !m.found.After(since) {
@@ -65,8 +67,8 @@ func (r *Recorder) isMemberSince(replica string, since time.Time) bool {
 	return false
 }
 
-// recordBreaks adds the new breaks of a link to its entry, or begins one. The entry is a problem without a subject, whose
-// text readers of earlier releases show too.
+// recordBreaks adds the new breaks of a link to its history entry, or begins a new entry. The entry is a ProblemFound
+// without a subject, so that tools of earlier releases show its text too.
 func (r *Recorder) recordBreaks(state *linkState, peer *linkhealth.Peer) {
 	ends := view.LinkEnds(r.reporter.realms.Replica, peer.Replica)
 	begins := peer.Latest.Last.Sub(state.entry.Until) > breaksApart

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Load implements admin.Source. It reads what calls count anyway.
+// Load implements admin.Source. It reads only counters that routing maintains anyway, so it adds no work to calls.
 func (r *Reporter) Load() v1alpha1.RouterLoad {
 	blocked, finishing := map[cluster.Called]int{}, map[wamp.ID]int{}
 	for found := range r.realms.All {
@@ -23,7 +23,7 @@ func (r *Reporter) Load() v1alpha1.RouterLoad {
 	out := v1alpha1.RouterLoad{Complete: true, Replica: r.realms.Replica}
 	loads := map[cluster.ProcedureKey]*v1alpha1.RouterProcedureLoad{}
 	for key, p := range r.realms.Node.Load(blocked) {
-		key = r.realms.Node.DeclaredAs(key) // a pattern of a service has the load of all procedures that it selects
+		key = r.realms.Node.DeclaredAs(key) // a service's pattern gets the load of all procedures that match it
 		load := loads[key]
 		if load == nil {
 			load = &v1alpha1.RouterProcedureLoad{Realm: key.Realm, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}

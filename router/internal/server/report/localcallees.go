@@ -13,9 +13,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// ofRejections returns the problems of this router's callees that keep rejecting most calls. The callee's router judges
-// that, because the callers' routers count all procedures below a pattern of a service together. An authenticator is
-// left out, because its errors are refused log-ins, which any client can cause.
+// rejectionProblems returns a problem for each callee of this router that keeps rejecting most calls. The callee's router
+// evaluates that, because the callers' routers count all procedures that match a service's pattern together. Authenticators
+// are skipped, because their errors are refused log-ins, which any client can cause.
 func (f *ProblemFinder) ofRejections(docs *config.Documents) []view.Problem {
 	var found []view.Problem
 	for _, run := range f.reporter.realms.Calls.Runs() {
@@ -32,7 +32,7 @@ func (f *ProblemFinder) ofRejections(docs *config.Documents) []view.Problem {
 	return found
 }
 
-// ofLostCallees returns the problem of the calls that are open at this router's unreachable callees of a procedure.
+// hangingCallProblems returns a problem if calls of a procedure are still open at unreachable callees of this router.
 func (f *ProblemFinder) ofLostCallees(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []view.Problem {
 	in := f.reporter.realms
 	var instances []string

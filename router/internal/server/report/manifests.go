@@ -15,7 +15,8 @@ import (
 // namedManifests is how many changed manifests an entry of the history names.
 const namedManifests = 4
 
-// DocumentsChanged records that next is about to replace the served documents, which are nil at the start.
+// DocumentsChanged adds a history entry for the resources that differ between served and next. Call it before next is
+// served. served is nil when the router starts.
 func (r *Recorder) DocumentsChanged(served, next *config.Documents) {
 	if served == nil {
 		return
@@ -35,7 +36,8 @@ func (r *Recorder) DocumentsChanged(served, next *config.Documents) {
 	}
 }
 
-// changedManifests states which realms, services and procedures differ. It names no values, which may be secret.
+// changedManifests returns a phrase for each realm, service and procedure that was added, changed or removed. It includes no
+// field values, which may be secret.
 func changedManifests(before, after *config.Documents) []string {
 	earlier, current := specsOf(before), specsOf(after)
 	var changed []string

@@ -13,28 +13,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Recorders send each other notes with what only one of them knows. A note may be lost, which makes a history less
-// precise and has no other effect. A recorder greets each router that it has not heard from, and so learns which
-// routers are of a release that takes notes.
+// The Recorders of a cluster's routers send each other notes, with facts that only the sender can observe. A note may be
+// lost, which makes a history less precise and has no other effect. A Recorder sends a greeting to each router from which it
+// has received no note, and learns from the reply that the router's release supports notes.
 
 const (
-	// maxNoteBytes is the size of the notes that may wait for the recorder, and the largest note that it sends.
+	// maxNoteBytes limits both the total size of the received notes that are queued for the Recorder, and the size of a note
+	// that it sends.
 	maxNoteBytes = 8 << 20
-	// heirs is how many routers get the history of one that stops.
+	// historyCopies is the number of routers to which a stopping router sends its history.
 	heirs = 2
-	// handOverWait bounds the time that a stopping router waits for its recorder.
+	// handOverWait is the longest time that a stopping router waits for its Recorder to send the history to other routers.
 	handOverWait = 500 * time.Millisecond
 )
 
-// note is one message between recorders. Later releases may add fields.
+// note is a JSON message from one router's Recorder to another's. Later releases may add fields.
 type note struct {
-	// Greets asks for a note in return.
+	// Greets is true if the receiver should reply, to show that it supports notes.
 	Greets bool `json:"greets,omitempty"`
-	// Departures are the instances that have left the sender.
+	// Departures lists the instances at the sending router that have stopped or crashed.
 	Departures []formerInstance `json:"departures,omitempty"`
-	// Ran are the subjects whose lease was released at the sender.
+	// Ran lists the services and procedures whose job has released its lease at the sending router.
 	Ran []view.Subject `json:"ran,omitempty"`
-	// History is that of a sender which stops.
+	// History is the sending router's history, if that router is stopping.
 	History *incidents.History `json:"history,omitempty"`
 }
 
@@ -43,7 +44,7 @@ type receivedNote struct {
 	content string
 }
 
-// ReceiveNote takes a note of another router. It never blocks.
+// ReceiveNote queues a message from another router's Recorder, or drops it if the queue is full. It never blocks.
 func (r *Recorder) ReceiveNote(from *registry.Member, content string) {
 	r.note(func(p *pendingChanges) {
 		if p.noteBytes+len(content) <= maxNoteBytes {
@@ -53,7 +54,7 @@ func (r *Recorder) ReceiveNote(from *registry.Member, content string) {
 	})
 }
 
-// readNotes applies the notes that have arrived.
+// readNotes applies the messages received from other routers' Recorders, and replies to their greetings.
 func (r *Recorder) readNotes(received []receivedNote) {
 	for _, one := range received {
 		var n note
@@ -76,7 +77,7 @@ func (r *Recorder) readNotes(received []receivedNote) {
 	}
 }
 
-// send sends a note to routers, and returns how many links have taken it.
+// send sends n to the given routers, and returns for how many of them a link has accepted it.
 func (r *Recorder) send(n *note, to ...*memberState) (sent int) {
 	if len(to) == 0 {
 		return 0
@@ -94,7 +95,7 @@ func (r *Recorder) send(n *note, to ...*memberState) (sent int) {
 	return sent
 }
 
-// peers returns the other routers that selects reports true for.
+// peers returns the other routers for which selects returns true.
 func (r *Recorder) peers(selects func(*memberState) bool) (found []*memberState) {
 	for _, member := range r.members {
 		if selects(member) {
@@ -108,14 +109,14 @@ func (r *Recorder) broadcast(n *note) {
 	r.send(n, r.peers(func(*memberState) bool { return true })...)
 }
 
-// greet greets the routers that have sent no note yet.
+// greet requests a reply from each router that has sent no note yet, to learn whether its release supports notes.
 func (r *Recorder) greet() {
 	silent := r.peers(func(m *memberState) bool { return !m.takesNotes })
 	r.Jobs.setComplete(len(silent) == 0)
 	r.send(&note{Greets: true}, silent...)
 }
 
-// tellOfJobs tells all routers which leases were released here.
+// broadcastReleasedLeases tells all other routers which leases this router's sessions have released.
 func (r *Recorder) tellOfJobs() {
 	var ran []view.Subject
 	for _, key := range r.Jobs.takeReleased() {
@@ -130,7 +131,8 @@ func (r *Recorder) tellOfJobs() {
 	}
 }
 
-// HandOver counts the last calls of a router that stops, and passes its history to others.
+// HandOver records the last calls of this stopping router, and sends its history to other routers. It waits at most
+// handOverWait.
 func (r *Recorder) HandOver() {
 	r.mu.Lock()
 	recording := !r.since.IsZero()
@@ -151,7 +153,8 @@ func (r *Recorder) HandOver() {
 	}
 }
 
-// handOver implements HandOver in the goroutine of Run. A router that is known to take notes comes first.
+// handOver implements HandOver in the goroutine of Run. As recipients of the history, it prefers routers that are known to
+// support notes.
 func (r *Recorder) handOver() {
 	r.compare()
 	r.sample(time.Now())

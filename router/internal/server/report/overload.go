@@ -12,12 +12,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/shedding"
 )
 
-// Overloads returns all overloads of this router's callers, sorted by subject.
+// Overloads returns the declared procedures for which this router's callers wait for busy callees, or were recently refused
+// by the queue. The result is sorted by subject.
 func (f *ProblemFinder) Overloads() []view.Overload {
 	return slices.SortedFunc(maps.Values(f.reporter.overloads()), func(a, b view.Overload) int { return orderSubjects(a.Subject, b.Subject) })
 }
 
-// overloads returns the declared procedures whose callers here wait for busy callees, or were recently refused.
+// overloads returns the declared procedures for which this router's callers wait for busy callees, or were recently refused
+// by the queue.
 func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
 	node := r.realms.Node
 	all := map[cluster.ProcedureKey]view.Overload{}
@@ -50,7 +52,8 @@ func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
 	return all
 }
 
-// addGivenUp sets RecentlyGivenUp of the overloads. Without an overload, a canceled call says nothing about a queue.
+// addGivenUp sets RecentlyGivenUp in each entry of all. It adds no entries, because canceled calls alone do not show that a
+// procedure is overloaded.
 func (r *Reporter) addGivenUp(all map[cluster.ProcedureKey]view.Overload) {
 	if len(all) == 0 {
 		return

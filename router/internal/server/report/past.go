@@ -17,28 +17,30 @@ import (
 )
 
 const (
-	// roleKept is how long the earlier permissions of a role count as recent, and roleVersions how many are kept.
+	// roleKept is how long a role's previous permissions are remembered after an edit, and roleVersions the most versions
+	// that are remembered for one role.
 	roleKept     = time.Hour
 	roleVersions = 8
-	// maxRemembered is the least number of procedures of services that are remembered after their last change.
+	// maxRemembered is the size of each of the two generations in which Past remembers the procedures that services have
+	// registered.
 	maxRemembered = 10_000
-	// procedureKept is how long such a procedure is remembered after it was last registered or called.
+	// procedureKept is how long Past remembers a service's procedure after it was last registered or called.
 	procedureKept = time.Hour
 )
 
-// Past tells a mistake of the caller from a fault of the application. A denied call is a fault if an edit has taken
-// the permission away. A call without a callee is a fault if the service is down, or has had that procedure.
-// It implements calllog.Past.
+// Past remembers earlier permissions and registrations, to distinguish a caller's mistake from a fault of the application. A
+// denied call is a fault if a recent edit has removed the permission. A call without a callee is a fault if the service is
+// down, or has recently offered that procedure. Past implements calllog.Past.
 type Past struct {
 	// Realms must be set before a session joins.
 	Realms *realms.Set
 
 	mu    sync.RWMutex
 	roles map[roleKey][]earlierRole
-	// served has the services with an instance.
+	// served is the set of services that have at least one instance.
 	served map[view.Subject]bool
-	// newer and older have the procedures of services that have been registered, with the time of their last use.
-	// newer replaces older when it is full.
+	// newer and older map the procedures that services have registered to the time of their last use. When newer is full, it
+	// replaces older.
 	newer, older map[cluster.ProcedureKey]*time.Time
 }
 
@@ -49,7 +51,8 @@ type earlierRole struct {
 	replaced time.Time
 }
 
-// KeepRoles keeps the roles that new documents change. It must be called before they are served.
+// KeepRoles remembers the current version of each role that next changes or removes. It must be called before next is
+// served.
 func (p *Past) KeepRoles(served, next *config.Documents) {
 	specs := map[roleKey]*v1alpha1.Role{}
 	for _, realm := range next.Realms {
@@ -86,7 +89,7 @@ func (p *Past) CouldCall(realm, role, authID string, attributes ownuris.Attribut
 	})
 }
 
-// Promises implements calllog.Past.
+// ExpectsCallee implements calllog.Past.
 func (p *Past) Promises(realm string, covering calllog.Pattern, uri string) bool {
 	pattern := cluster.ProcedureKey{Realm: realm, Match: covering.Match, URI: covering.URI}
 	d := p.Realms.Node.Declaration(pattern)
@@ -100,7 +103,7 @@ func (p *Past) Promises(realm string, covering calllog.Pattern, uri string) bool
 	return remembered || !p.served[view.Subject{Realm: realm, Service: d.Service}]
 }
 
-// remember notes that a procedure of a service is or was registered.
+// remember records that a procedure of a service is or was registered.
 func (p *Past) remember(key cluster.ProcedureKey) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -111,7 +114,7 @@ func (p *Past) remember(key cluster.ProcedureKey) {
 	p.newer[key] = new(time.Now())
 }
 
-// setServed notes whether a service has an instance.
+// setServed records whether a service has an instance.
 func (p *Past) setServed(service view.Subject, served bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,16 +16,17 @@ const (
 	limitedRole  = "The active instance may not register all listed procedures, so the service stops if all routers restart at once. " +
 		"Permit the role %q to register %s."
 
-	// maxNamedPermissions bounds the length of a limitation.
+	// maxNamedPermissions is the most missing permissions that one message in a service's Limitations names.
 	maxNamedPermissions = 5
 )
 
-// barredRoles returns a limitation for each role whose instances of a service are barred.
+// barredRoles returns a message for each role whose instances cannot become active, because the role may not register all
+// procedures of service.
 func (r *Reporter) barredRoles(service cluster.ProcedureKey) (limitations []string) {
 	for _, role := range r.realms.Node.BarredRoles(service) {
 		text := fmt.Sprintf(barredRole, role)
 		missing := r.realms.Node.MissingPermissions(service, role)
-		if len(missing) > 0 { // the router of the instance may have other documents
+		if len(missing) > 0 { // can be empty if the instance's router serves another snapshot
 			text += fmt.Sprintf(barredRemedy, describePermissions(missing))
 		}
 		limitations = append(limitations, text)
@@ -33,8 +34,8 @@ func (r *Reporter) barredRoles(service cluster.ProcedureKey) (limitations []stri
 	return limitations
 }
 
-// limitedActiveRole returns a limitation if the active instance of a service may not register a listed procedure. A role need
-// not cover the patterns of its service.
+// limitedActiveRole returns a message if the role of a service's active instance may not register a procedure that the
+// WampService lists by exact URI. A role need not cover the patterns of its service.
 func (r *Reporter) limitedActiveRole(service cluster.ProcedureKey, active wamp.ID) []string {
 	session, listed := r.realms.Node.Realm(service.Realm).Session(active)
 	if !listed {

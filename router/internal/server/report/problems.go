@@ -21,13 +21,14 @@ import (
 const (
 	// SampleEvery is how often [ProblemFinder.Sample] is to be called.
 	SampleEvery = 5 * time.Second
-	// problemsValid is how long found problems are reused, so that many readers cost no more than one.
+	// problemsValid is how long the list of problems is cached, so that many readers cost no more than one.
 	problemsValid = time.Second
 )
 
 // ProblemFinder finds the problems of the declared procedures and services, as this router sees them.
 type ProblemFinder struct {
-	// AuthenticatorAnswers must be set before the finder is used.
+	// AuthenticatorAnswers returns how an authenticator has answered recent log-ins. It must be set before the finder is
+	// used.
 	AuthenticatorAnswers func(realm, procedure string) opencalls.Answers
 
 	reporter  *Reporter
@@ -35,20 +36,20 @@ type ProblemFinder struct {
 	documents func() *config.Documents
 
 	mu sync.Mutex
-	// windows has an entry for each procedure that has been called.
+	// windows maps each procedure that has been called to its sliding window of recent calls.
 	windows map[*dealer.Figures]*callWindow
-	// index is that of the services in indexed.
+	// index is the index of the WampServices in the documents that indexed points to.
 	index   *services.Index
 	indexed *config.Documents
 	full    fullness
 	found   []view.Problem
 	foundAt time.Time
-	// vacancies are as old as found.
+	// vacancies caches the result of Vacancies. Like found, it was computed at foundAt.
 	vacancies []view.Vacancy
 }
 
-// NewProblemFinder returns the finder of a router. Documents returns what is served, or nil while the
-// router's callee lists are not those of the cluster.
+// NewProblemFinder returns a router's ProblemFinder. documents must return the served documents, or nil while the router's
+// view of the cluster's callees is incomplete.
 func NewProblemFinder(reporter *Reporter, recorder *Recorder, clients *transport.Stats, documents func() *config.Documents) *ProblemFinder {
 	return &ProblemFinder{reporter: reporter, recorder: recorder, full: fullness{clients: clients}, documents: documents}
 }
@@ -86,13 +87,15 @@ func (f *ProblemFinder) Find() []view.Problem {
 	return found
 }
 
-// Vacancies returns all vacancies, in the order of the documents. The caller must not change them.
+// Vacancies returns the services and procedures with standbys: 0 that have no callee (see view.Vacancy), in the order of the
+// documents. The caller must not modify the result.
 func (f *ProblemFinder) Vacancies() []view.Vacancy {
 	_, vacancies := f.findRecent()
 	return vacancies
 }
 
-// findRecent returns the problems and vacancies that were found within problemsValid.
+// findRecent returns the cached results of Find and Vacancies. It recomputes them if they are older than problemsValid, or
+// if the documents have changed.
 func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
 	docs := f.documents()
 	if docs == nil {
@@ -108,8 +111,8 @@ func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
 	return f.found, f.vacancies
 }
 
-// findNow returns the problems that consist of failures, and with callees also those of the callee lists. It reports
-// false if the router cannot judge.
+// findNow returns the results of failureProblems and, if callees is true, of calleeProblems, without using the cache. ok is
+// false while the router's view of the cluster is incomplete.
 func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Problem, ok bool) {
 	docs := f.documents()
 	if docs == nil {
@@ -126,7 +129,7 @@ func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Prob
 	return ofCallees, f.ofFailures(docs), true
 }
 
-// useDocuments indexes the documents, and reports whether they are new.
+// useDocuments rebuilds f.index if docs differs from the indexed documents, and reports whether it did.
 func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 	if docs == f.indexed {
 		return false
@@ -136,8 +139,8 @@ func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 	return true
 }
 
-// ofFailures returns the problems of calls, log-ins, jobs, crashes and limits. A subject has each reason once, since both
-// are the labels of a metric.
+// failureProblems returns the problems of calls, log-ins, jobs, crashes and limits. It returns each pair of subject and
+// reason only once, since that pair makes up the labels of a metric.
 func (f *ProblemFinder) ofFailures(docs *config.Documents) []view.Problem {
 	found := slices.Concat(
 		f.ofCalls(), f.ofRejections(docs), f.ofDenials(), f.ofAuthenticators(docs),
@@ -150,7 +153,8 @@ func (f *ProblemFinder) ofFailures(docs *config.Documents) []view.Problem {
 	return slices.CompactFunc(found, func(a, b view.Problem) bool { return a.Subject == b.Subject && a.Reason == b.Reason })
 }
 
-// ofDenials returns the problems of the calls that have recently lost their permission, and still lack it.
+// denialProblems returns the problems of calls that are denied because a recent edit has removed their permission, unless it
+// has been restored.
 func (f *ProblemFinder) ofDenials() []view.Problem {
 	bySubject := map[view.Subject][]view.CallGroup{}
 	for _, group := range f.reporter.realms.Calls.Groups(calllog.PermissionRemoved) {
@@ -172,7 +176,8 @@ func (f *ProblemFinder) ofDenials() []view.Problem {
 	return found
 }
 
-// recentFailures returns the groups of the calls that have recently failed, by their declaration without its service.
+// recentFailures maps each declared procedure to its groups of recently failed calls. The field Service of the keys is
+// empty.
 func (f *ProblemFinder) recentFailures() map[view.Subject][]view.CallGroup {
 	bySubject := map[view.Subject][]view.CallGroup{}
 	for _, cause := range []calllog.Cause{calllog.RuntimeError, calllog.TimedOut, calllog.GivenUp, calllog.Lost, calllog.Refused, calllog.NoCallee} {
@@ -189,7 +194,7 @@ func (f *ProblemFinder) ofCallees(docs *config.Documents) (found []view.Problem,
 	for _, p := range docs.Procedures {
 		service, _ := f.index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
 		if service != nil {
-			continue // the service is judged as a whole
+			continue // the service is evaluated as a whole below
 		}
 		state := f.reporter.Procedure(admin.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
 		found = append(found, view.JudgeProcedure(&p.Spec, &state)...)
@@ -220,7 +225,7 @@ func (f *ProblemFinder) ofCalls() []view.Problem {
 	failures := f.recentFailures()
 	var found []view.Problem
 	for realm := range f.reporter.realms.All {
-		if realm.Access.Load() == nil { // a deleted realm keeps its figures until it is forgotten
+		if realm.Access.Load() == nil { // a deleted realm keeps its statistics until Set.Forget drops it
 			continue
 		}
 		for figures := range realm.Dealer.Figures {

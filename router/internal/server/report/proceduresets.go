@@ -10,16 +10,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxComparedSets bounds the size of RouterServiceState.Comparisons.
+// maxComparedSets is the most distinct sets of procedures that are compared. It bounds the size of
+// RouterServiceState.Comparisons.
 const maxComparedSets = 8
 
-// procedureSets groups the instances of a service by the procedures that they have registered. Only the operator knows
-// which instances are a pod's predecessors, so the router compares each group with all others.
+// procedureSets groups the instances of a service by the procedures that they have registered. Only the operator knows which
+// instances a new pod replaces, so the router compares each group with all others.
 type procedureSets struct {
 	coverage
-	// sums has the sum of the registration ids of each session. The ids are hashes of the procedures' names.
+	// sums maps each session to the sum of its registration IDs. The IDs are hashes of the procedures' names, so the sum is
+	// a fingerprint of the session's procedures.
 	sums map[wamp.ID]uint64
-	// compared has the first instance of each set.
+	// compared holds one instance for each distinct set of procedures.
 	compared []*instance
 }
 
@@ -27,7 +29,7 @@ func newProcedureSets(c coverage, registered []cluster.ProcedureInfo) *procedure
 	sets := &procedureSets{coverage: c, sums: map[wamp.ID]uint64{}}
 	for i := range registered {
 		p := &registered[i]
-		// An optional pattern matters, because it can stand in for a required procedure.
+		// Skip optional procedures, but not optional patterns: a pattern can serve the calls of a required procedure.
 		if p.Match == cluster.Exact && c.optional(p.ProcedureKey) {
 			continue
 		}
@@ -42,7 +44,7 @@ func (s *procedureSets) fingerprint(i *instance) string {
 	return strconv.FormatUint(s.sums[i.callee.Session], 16)
 }
 
-// add includes an instance in the comparisons, and returns the fingerprint of its set.
+// add includes the set of procedures of instance i in the comparisons, and returns the fingerprint of that set.
 func (s *procedureSets) add(i *instance) string {
 	sameSet := func(other *instance) bool { return s.sums[other.callee.Session] == s.sums[i.callee.Session] }
 	if len(s.compared) < maxComparedSets && !slices.ContainsFunc(s.compared, sameSet) {

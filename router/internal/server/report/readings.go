@@ -10,11 +10,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// A backlog is shown until the job's next call about its lease, or the end of its session. A gap is shown for
-// view.GapShownFor. Both this router and the client remember it for that long, so it outlasts either of them.
+// A job's backlog of unread events is shown until its next lease request, or the end of its session. A gap in its events is
+// shown for view.GapShownFor. Both this router and the client remember the gap for that long, so it survives a restart of
+// either.
 
-// noteReadings replaces the readings of a job. Any client can claim to read events, so measure is called only if
-// the job belongs to an accepted instance.
+// noteProgress stores how far a job has read its topics, as measure returns it. Any client can claim to read events, so
+// measure is called only if the job's lease requests have been accepted.
 func (j *Jobs) noteReadings(key jobKey, measure func() []contract.Reading) {
 	j.mu.Lock()
 	known := j.accepted[key]
@@ -35,7 +36,8 @@ func (j *Jobs) noteReadings(key jobKey, measure func() []contract.Reading) {
 	}
 }
 
-// recentGaps returns copies of the gaps, and forgets the old ones.
+// recentGaps returns copies of the recent gaps in the events that jobs read, keyed by the procedure that names the job's
+// lease. It drops gaps older than view.GapShownFor.
 func (j *Jobs) recentGaps(now time.Time) map[cluster.ProcedureKey][]view.Reading {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -49,7 +51,7 @@ func (j *Jobs) recentGaps(now time.Time) map[cluster.ProcedureKey][]view.Reading
 	return recent
 }
 
-// Readings returns how far the jobs of the sessions here have read their topics.
+// JobProgress returns how far the jobs of this router's sessions have read their topics.
 func (f *ProblemFinder) Readings() []view.Reading {
 	now := time.Now()
 	byProcedure := f.recorder.Jobs.recentGaps(now)

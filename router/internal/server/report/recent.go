@@ -8,24 +8,26 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 )
 
-// The recent calls of a procedure are those of the last shortWindow. If these are fewer than enoughCalls, the
-// window reaches further back, up to longWindow. So a busy procedure recovers soon, and the failures of one
-// that is rarely called are still seen.
+// A procedure's health is evaluated over the calls of the last shortWindow. If these are fewer than enoughCalls, the window
+// reaches further back, up to longWindow. So a busy procedure is soon reported as recovered, and the failures of a rarely
+// called procedure are still seen.
 const (
 	shortWindow = time.Minute
 	longWindow  = 5 * time.Minute
 	enoughCalls = 20
 )
 
-// totals are the calls of a procedure since counting began. Calls of unknown URIs and calls that were never allowed
-// are left out, because any client can make them. Each field is a sum of counters, so it never decreases.
+// totals holds the cumulative numbers of a procedure's calls, by outcome. Calls of unknown URIs and calls that were never
+// allowed are not included in the field all, because any client can make them. Each field is a sum of counters, so it never
+// decreases.
 type totals struct {
 	all uint64
-	// These have failed.
+	// The numbers of failed calls, by cause.
 	raised, timeouts, givenUp, lost, refused, unserved, denied uint64
-	// applicationErrors were answered. late took longer than latencyTarget; of those, slow had a result.
+	// applicationErrors counts the calls that the callee answered with an application's error. late counts the calls that
+	// took longer than latencyTarget, and slow the late calls that had a result.
 	applicationErrors, late, slow uint64
-	// unknown are the calls of unknown URIs, which count in late if they waited for a callee.
+	// unknown counts the calls of unknown URIs. If they waited for a callee, late may include them.
 	unknown uint64
 }
 
@@ -53,7 +55,7 @@ func (t *totals) failed() uint64 {
 	return t.raised + t.timeouts + t.givenUp + t.lost + t.refused + t.unserved + t.denied
 }
 
-// since returns the calls after earlier totals.
+// since returns t minus before, field by field.
 func (t totals) since(before *totals) totals {
 	t.all -= before.all
 	t.raised -= before.raised
@@ -70,11 +72,11 @@ func (t totals) since(before *totals) totals {
 	return t
 }
 
-// callWindow has the totals of a procedure at earlier times. The zero value is that of a new procedure.
+// callWindow is a sliding window over the call counters of a procedure. The zero value suits a procedure without calls.
 type callWindow struct {
-	// before are the totals at the beginning of the window.
+	// before holds the call counters at the beginning of the window.
 	before totals
-	// samples are later totals, the oldest first. Each differs from the one before it.
+	// samples holds the call counters at later times, the oldest first. Consecutive samples differ.
 	samples []sample
 }
 
@@ -83,7 +85,7 @@ type sample struct {
 	totals
 }
 
-// add records the totals at a time, and moves the beginning of the window.
+// add records the current call counters, and slides the beginning of the window forward.
 func (w *callWindow) add(now time.Time, current totals) {
 	last := w.before
 	if len(w.samples) > 0 {
@@ -103,7 +105,7 @@ func (w *callWindow) add(now time.Time, current totals) {
 	}
 }
 
-// recent returns the calls from the beginning of the window to the current totals.
+// recent returns the numbers of calls within the window: current minus the counters at the window's beginning.
 func (w *callWindow) recent(router string, current totals) *view.CallCounts {
 	t := current.since(&w.before)
 	return &view.CallCounts{

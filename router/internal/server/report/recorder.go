@@ -19,20 +19,23 @@ import (
 )
 
 const (
-	// settleTime is how long the recorder waits after a change, so that it takes no processor time from a take-over.
+	// settleTime is how long the Recorder waits before it processes a change, so that it does not compete with a take-over
+	// for CPU time.
 	settleTime = 100 * time.Millisecond
-	// idleFactor is the ratio of the pause after a comparison to its duration. While thousands of procedures come and
-	// go, it leaves the processor to the clients.
+	// idleFactor throttles Recorder.compare: the pause before the next run is this multiple of the last run's duration. That
+	// leaves the CPU to clients while thousands of procedures come and go.
 	idleFactor = 50
-	// maxPending is how many changed procedures are noted by name. Beyond that, all subjects are compared.
+	// maxPending is the most changed procedures that are queued individually. Beyond that, the Recorder checks all services
+	// and declared procedures for changes.
 	maxPending = 1024
 )
 
-// Recorder keeps what a page or command that starts later needs to know about the past: the history of changes
-// (GET /v1/history), and the calls of the last minutes (GET /v1/series).
+// Recorder keeps the router's recent past for the web page and the command line: the history of changes (GET /v1/history),
+// and a time series of calls (GET /v1/series). It samples the calls every view.SeriesStep; such an interval is called a
+// step.
 //
-// Its subjects are the services, and the declared procedures outside of services. Others are not recorded, so that
-// clients cannot make it grow. It only reads what the administration port shows anyway.
+// It records only subjects, which are the services and the declared procedures outside of services. Undeclared procedures
+// are not recorded, so that clients cannot make it grow. It reads only data that the administration port shows anyway.
 type Recorder struct {
 	Past *Past
 	Jobs *Jobs
@@ -41,7 +44,7 @@ type Recorder struct {
 	// drainBegan is nil until this router begins to stop.
 	drainBegan atomic.Pointer[time.Time]
 	wake       chan struct{}
-	// stopping takes the request of HandOver, which is closed when it is done.
+	// stopping passes a channel from HandOver to Run, which closes that channel when it has sent the history.
 	stopping chan chan struct{}
 
 	pendingMu sync.Mutex
@@ -51,48 +54,49 @@ type Recorder struct {
 	reporter *Reporter
 	finder   *ProblemFinder
 	members  map[cluster.MemberID]*memberState
-	links    map[string]linkState // by replica
+	links    map[string]linkState // keyed by the other router's name
 	subjects map[view.Subject]*subjectState
-	// routerLeft is when a router was last lost or began to stop, and routerLeaving when one was last found lost or
-	// stopping. That includes this router.
+	// routerLeft is when a router was last lost or began to stop. routerLeaving is the same, but keeps advancing while a
+	// router is still stopping. Both include this router.
 	routerLeft    time.Time
 	routerLeaving time.Time
 	counted       map[*dealer.Figures]*countedCalls
 	totals        routerTotals
-	// departures are the instances that have left this router in the current comparison.
+	// departures collects, during one run of compare, the instances at this router that have stopped or crashed.
 	departures []formerInstance
-	// ofCallees are the problems of the callee lists, which are judged again only if listsChanged is set.
+	// calleeProblems caches the problems of callees, such as NoCallee. listsChanged is true if a callee list has changed
+	// since, so that findProblems must evaluate them again.
 	ofCallees    []view.Problem
 	listsChanged bool
 	episodes     map[episodeKey]*episode
-	// delays has the latest entry of each procedure that has recently delayed a handover.
+	// delays maps each procedure that has recently delayed a handover to its latest history entry.
 	delays map[view.Subject]*incidents.Change
-	// foundAtStart has the problems that are older than the router, until their episode begins.
+	// foundAtStart is the set of problems that already existed when recording began, and that recordState therefore skips.
 	foundAtStart map[episodeKey]bool
-	// newEpisodes counts those of the current step.
+	// newEpisodes counts the problems that began in the current sampling interval; see maxNewEpisodes.
 	newEpisodes int
 	incidentLog incidentLog
 
 	mu sync.Mutex
-	// since is when the first comparison was made. It is zero until then.
+	// since is when recording began. It is zero until then.
 	since time.Time
 	log   incidents.Log
-	// changes counts the changes in log.
+	// changes grows whenever entries of log are added or expire.
 	changes uint64
-	// router is the series of all calls, without Recent.
+	// router is the time series of all calls of this router. Its field Recent is not set.
 	router view.Series
-	// series has an entry for each subject with calls within view.SeriesLength.
+	// series maps each service or procedure that had calls within view.SeriesLength to its time series.
 	series map[view.Subject]*subjectSeries
 }
 
-// pendingChanges are the changes that have not been compared yet.
+// pendingChanges collects the notifications that Recorder.compare has yet to process.
 type pendingChanges struct {
-	// since is the time of the first one; zero if there is none.
+	// since is the time of the first pending notification, or zero if there is none.
 	since time.Time
 	keys  map[admin.ProcedureKey]struct{}
-	// all reports that any subject may have changed.
+	// all is true if any service or procedure may have changed.
 	all bool
-	// notes are those of other routers, and noteBytes is their size.
+	// notes holds the messages from other routers' Recorders, and noteBytes is their total size.
 	notes     []receivedNote
 	noteBytes int
 }
@@ -115,7 +119,8 @@ func NewRecorder(logger *slog.Logger) *Recorder {
 	}
 }
 
-// Changed notes that a procedure has changed or, with an empty key, the router or its members. It never blocks.
+// Changed notifies the Recorder that a procedure has changed. An empty key means that the router's state or the cluster's
+// membership has changed. It never blocks.
 func (r *Recorder) Changed(key admin.ProcedureKey) {
 	r.note(func(p *pendingChanges) {
 		switch {
@@ -130,10 +135,10 @@ func (r *Recorder) Changed(key admin.ProcedureKey) {
 	})
 }
 
-// DeclarationsChanged notes that subjects may have been added or removed.
+// DeclarationsChanged notifies the Recorder that services or declared procedures may have been added or removed.
 func (r *Recorder) DeclarationsChanged() { r.note(func(p *pendingChanges) { p.all = true }) }
 
-// NoteDrain notes that this router begins to stop. The calls that fail here from now on count for that.
+// NoteDrain records that this router begins to stop. Calls that fail here from now on are attributed to the drain.
 func (r *Recorder) NoteDrain() { r.drainBegan.Store(new(time.Now())) }
 
 func (r *Recorder) note(change func(*pendingChanges)) {
@@ -161,8 +166,8 @@ func (r *Recorder) takePending() pendingChanges {
 	return taken
 }
 
-// Run records until ctx ends. It begins when serving reports true for the first time: until then the router's lists
-// are not those of the cluster.
+// Run records until ctx ends. It begins when serving returns true for the first time, because until then the router's view
+// of the cluster is incomplete.
 func (r *Recorder) Run(ctx context.Context, finder *ProblemFinder, serving func() bool) {
 	r.finder = finder
 	r.reporter = finder.reporter
@@ -175,13 +180,13 @@ func (r *Recorder) Run(ctx context.Context, finder *ProblemFinder, serving func(
 	step := time.NewTimer(untilNextStep())
 	defer step.Stop()
 	pause := settleTime
-	var logDue <-chan time.Time // nil unless a change waits for its line
+	var logDue <-chan time.Time // nil unless logIncidents is scheduled
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-step.C:
-			r.compare() // first, so that the calls of this step count for its changes
+			r.compare() // before sample, so that calls can be attributed to the latest changes
 			r.greet()
 			r.tellOfJobs()
 			r.sample(time.Now())
@@ -212,7 +217,7 @@ func untilNextStep() time.Duration {
 	return now.Truncate(view.SeriesStep).Add(view.SeriesStep).Sub(now)
 }
 
-// sleep waits, and reports false if ctx ends first.
+// sleep waits for d. It returns false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
@@ -222,7 +227,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// begin reads the present state, which is no change.
+// begin reads the current state of the cluster as the baseline, without adding it to the history.
 func (r *Recorder) begin() {
 	now := time.Now()
 	notes := r.takePending().notes
@@ -241,7 +246,7 @@ func (r *Recorder) begin() {
 	r.since = now
 }
 
-// compare records the differences between the present state and the last one.
+// compare adds to the history the changes of routers, links and instances since its previous run.
 func (r *Recorder) compare() {
 	pending := r.takePending()
 	changes := append(r.compareMembers(pending.since), r.compareSubjects(pending)...)
@@ -259,13 +264,13 @@ func (r *Recorder) compare() {
 	r.readNotes(pending.notes)
 }
 
-// add records a change. Called with mu held.
+// add appends change to the history. Called with mu held.
 func (r *Recorder) add(change incidents.Change) {
 	r.changes++
 	r.log.Add(change)
 }
 
-// HistoryOf answers GET /v1/history for the router of a reporter. The query may be nil.
+// HistoryOf answers GET /v1/history. reporter supplies the router's name, and query may be nil.
 func (r *Recorder) HistoryOf(reporter *Reporter, query url.Values) *incidents.History {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -276,7 +281,8 @@ func (r *Recorder) HistoryOf(reporter *Reporter, query url.Values) *incidents.Hi
 	return out
 }
 
-// subjectOf returns the subject that a procedure or the election of a service belongs to, and reports whether there is one.
+// subjectOf returns the service that key names or belongs to, or else the declared procedure itself. It returns false if key
+// is not declared.
 func (r *Reporter) subjectOf(key cluster.ProcedureKey) (view.Subject, bool) {
 	d := r.realms.Node.Declaration(key)
 	switch {

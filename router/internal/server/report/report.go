@@ -1,4 +1,5 @@
-// Package report describes a replica for the operator, kubectl wamp and the page.
+// Package report builds the reports that a router's administration port serves to the operator, kubectl wamp and the web
+// page.
 package report
 
 import (
@@ -21,10 +22,10 @@ import (
 type Reporter struct {
 	realms      *realms.Set
 	http        *httpapi.Server
-	suggestions *suggestions // a pointer, because the released type is comparable
+	suggestions *suggestions // a pointer, so that this released type stays comparable
 }
 
-// New returns the Reporter of a replica.
+// New returns a Reporter for the realms and the HTTP API of one router.
 func New(in *realms.Set, requests *httpapi.Server) *Reporter {
 	return &Reporter{realms: in, http: requests, suggestions: &suggestions{}}
 }
@@ -93,9 +94,9 @@ func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 	return out, true
 }
 
-// hasName reports whether the instance or the address of a session contains a text.
+// hasName reports whether the instance name or the client address of s contains text.
 func (r *Reporter) hasName(s *registry.SessionInfo, text string) bool {
-	if !strings.Contains(s.Details, text) { // saves decoding them
+	if !strings.Contains(s.Details, text) { // avoids decoding the details
 		return false
 	}
 	name := r.realms.Node.CalleeName(&registry.CalleeInfo{Session: s.Session})

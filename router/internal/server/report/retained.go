@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// retainedLosses returns the recent losses of retained events in the realms that are served.
+// retainedLosses returns, for each served realm, the retained events that the router has recently dropped for lack of room.
 func (f *ProblemFinder) retainedLosses() []view.RetainedLoss {
 	var recent []view.RetainedLoss
 	for realm := range f.reporter.realms.All {

@@ -41,7 +41,7 @@ func (l Lister) Select(selection view.Selection) ([]view.ProcedureKey, *view.Tot
 	return append(keys, page...), totals
 }
 
-// withURI returns the procedures that may have a URI.
+// withURI returns every key that a procedure with uri could have: one for each realm and match policy.
 func (l Lister) withURI(uri string) (keys []view.ProcedureKey) {
 	if uri == "" {
 		return nil
@@ -54,13 +54,14 @@ func (l Lister) withURI(uri string) (keys []view.ProcedureKey) {
 	return keys
 }
 
-// page returns the selected page of undeclared procedures, and sets Matching and Next. It keeps two pages at a time.
+// page returns the selected page of undeclared procedures, and sets totals.Matching and totals.Next. It holds at most two
+// pages of keys in memory.
 func (l Lister) page(selection view.Selection, totals *view.Totals) []view.ProcedureKey {
 	if selection.Limit == 0 {
 		return nil
 	}
 	var page []view.ProcedureKey
-	var last *view.ProcedureKey // of a full page
+	var last *view.ProcedureKey // the page's last key, once more keys match than fit
 	trim := func() {
 		slices.SortFunc(page, view.CompareKeys)
 		if len(page) > selection.Limit {

@@ -16,25 +16,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/dealer"
 )
 
-// countedCalls are the totals of one declared procedure at the last step.
+// countedCalls holds the cumulative call counters of one declared procedure at the last sample.
 type countedCalls struct {
 	totals
-	// ended includes the calls that totals leaves out.
+	// ended counts all finished calls, including the unknown and never-allowed calls that totals leaves out.
 	ended            view.Tally
 	answered, waited v1alpha1.RouterTimes
-	// subject is the one that the procedure belonged to at declaredAt, when it was last found declared.
+	// subject is the service or procedure under which the calls are recorded. declaredAt is the last time at which the
+	// procedure was still declared.
 	subject    view.Subject
 	declaredAt time.Time
 }
 
-// routerTotals are the totals of the router at a time.
+// routerTotals is a sample of the router's cumulative call counts and CPU time.
 type routerTotals struct {
 	at            time.Time
 	ended         view.Tally
 	processorTime time.Duration
 }
 
-// endedSince returns the calls after earlier totals. The sum over all realms falls when one is removed.
+// endedSince returns the numbers of calls that ended between the samples before and t. It returns zero if the total has
+// fallen, as it can when a realm is removed.
 func (t *routerTotals) endedSince(before *routerTotals) view.Tally {
 	if t.ended.Calls < before.ended.Calls {
 		return view.Tally{}
@@ -42,7 +44,7 @@ func (t *routerTotals) endedSince(before *routerTotals) view.Tally {
 	return t.ended.Since(before.ended)
 }
 
-// tallyOf returns all calls of a procedure that have ended.
+// tallyOf returns the numbers of a procedure's finished and failed calls.
 func tallyOf(f *dealer.Figures) view.Tally {
 	ended, _ := f.Ended()
 	if ended == (dealer.FigureCounts{}).Outcomes {
@@ -51,24 +53,25 @@ func tallyOf(f *dealer.Figures) view.Tally {
 	return view.TallyOf(outcomes(&dealer.FigureCounts{Outcomes: ended}))
 }
 
-// stepCalls are the calls of one subject that ended in one step.
+// stepCalls counts the calls of one service or procedure that ended in one sampling interval.
 type stepCalls struct {
 	ended view.Tally
-	// These are the parts of effect.Failed. timeouts includes the calls that were given up.
+	// These split effect.Failed by cause. timeouts includes the calls that their callers gave up on.
 	raised, timeouts, lost, refused, unserved, denied uint64
 	answered                                          v1alpha1.RouterTimes
 	effect                                            incidents.Effect
 }
 
-// subjectSeries is the past of one subject.
+// subjectSeries holds the time series of the calls of one service or procedure.
 type subjectSeries struct {
 	points []view.Point
-	// unattributed are the calls that have not counted for a change, the oldest first: those within prelude, and failures
-	// within shortWindow.
+	// unattributed holds the calls that are not yet attributed to a history entry, the oldest first. Calls are kept for
+	// impactBefore, and failures for shortWindow.
 	unattributed []batch
 }
 
-// sample ends a step.
+// sample ends a sampling interval. It adds a point to each time series, records problems, and attributes the interval's
+// calls to history entries.
 func (r *Recorder) sample(now time.Time) {
 	end := now.Add(view.SeriesStep / 10).Truncate(view.SeriesStep).Unix() // a timer may fire early by the wall clock
 	oldest := end - int64(view.SeriesLength.Seconds())
@@ -109,10 +112,10 @@ func (r *Recorder) sample(now time.Time) {
 	maps.DeleteFunc(r.series, func(_ view.Subject, series *subjectSeries) bool { return len(series.points) == 0 })
 }
 
-// findProblems returns the problems at the end of a step.
+// findProblems returns the current problems. It reuses the cached problems of callees unless they may have changed.
 func (r *Recorder) findProblems() []view.Problem {
 	judge := r.listsChanged || slices.ContainsFunc(r.ofCallees, func(p view.Problem) bool {
-		return p.Reason == view.CalleesFailing || p.Reason == view.NoUsableCallee // an ejection ends without a change
+		return p.Reason == view.CalleesFailing || p.Reason == view.NoUsableCallee // a callee's ejection expires without a notification
 	})
 	ofCallees, ofFailures, ok := r.finder.findNow(judge)
 	if ok && judge {
@@ -122,7 +125,7 @@ func (r *Recorder) findProblems() []view.Problem {
 	return append(ofFailures, r.ofCallees...)
 }
 
-// readCalls returns the calls that have ended since the last step.
+// readCalls maps each service or procedure to its calls that have ended since the last sample.
 func (r *Recorder) readCalls(now time.Time) map[view.Subject]*stepCalls {
 	r.findCalled(now)
 	steps := map[view.Subject]*stepCalls{}
@@ -146,8 +149,8 @@ func (r *Recorder) readCalls(now time.Time) map[view.Subject]*stepCalls {
 	return steps
 }
 
-// findCalled updates which procedures are counted. One whose declaration was removed stays for shortWindow, because
-// its open calls still end in its figures.
+// findCalled updates r.counted to the declared procedures that have had calls. A procedure whose declaration was removed
+// stays for shortWindow, because its open calls still update its counters when they end.
 func (r *Recorder) findCalled(now time.Time) {
 	for realm := range r.reporter.realms.All {
 		for figures := range realm.Dealer.Figures {
@@ -168,7 +171,7 @@ func (r *Recorder) findCalled(now time.Time) {
 	maps.DeleteFunc(r.counted, func(_ *dealer.Figures, c *countedCalls) bool { return now.Sub(c.declaredAt) > shortWindow })
 }
 
-// add adds the calls between two readings.
+// add adds to s the calls that ended between the samples before and now.
 func (s *stepCalls) add(before, now *countedCalls) {
 	calls := now.since(&before.totals)
 	ended := now.ended.Since(before.ended)
@@ -183,7 +186,7 @@ func (s *stepCalls) add(before, now *countedCalls) {
 	s.answered = durations.Sum(s.answered, durations.Since(now.answered, before.answered))
 	effect := incidents.Effect{Calls: calls.all, Failed: calls.failed(), TimedOut: calls.timeouts + calls.givenUp}
 	for bucket := range durations.Since(now.waited, before.waited).Buckets {
-		effect.WaitedSeconds = max(effect.WaitedSeconds, math.Exp2(float64(bucket)/4)) // its upper bound
+		effect.WaitedSeconds = max(effect.WaitedSeconds, math.Exp2(float64(bucket)/4)) // the bucket's upper bound
 	}
 	s.effect.Add(effect)
 }

@@ -57,15 +57,16 @@ func (r *Reporter) Services(named []admin.ServiceKey) (states []v1alpha1.RouterS
 	return states
 }
 
-// instance is a session with the procedures of a service that it has registered.
+// instance is one session of a service, with the service's procedures that the session has registered.
 type instance struct {
 	callee     registry.CalleeInfo
 	procedures map[cluster.ProcedureKey]bool
-	// activeFor is the number of procedures whose calls go to it.
+	// activeFor is the number of procedures for which this instance is the active callee.
 	activeFor int
 }
 
-// instancesOf returns the instances of a service by session. election is its own list, which may be empty.
+// instancesOf maps session IDs to the instances of a service. election is the service's own callee list, which is empty
+// unless routers elect one instance for the whole service.
 func instancesOf(election *cluster.ProcedureInfo, procedures []cluster.ProcedureInfo) map[wamp.ID]*instance {
 	all := map[wamp.ID]*instance{}
 	for i := range procedures {
@@ -122,7 +123,7 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 	})
 	var active *instance
 	for _, i := range instances {
-		// Without an election of the service, the instance that most procedures have chosen counts as active.
+		// If routers elect no instance for the whole service, report the instance that is active for the most procedures.
 		chosen := len(election.Callees) == 0 && i.activeFor > 0 && (active == nil || i.activeFor > active.activeFor)
 		if chosen || i.callee.Stamp == election.Active {
 			active = i

@@ -8,21 +8,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Answer is what an authorizer allows. It does not change.
+// Answer is an authorizer's decision on one request. It is immutable.
 type Answer struct {
 	By  auth.Authorizer
 	May auth.Action
-	// Err is why there was no valid answer.
+	// Err is the reason why the authorizer gave no valid answer, or nil.
 	Err error
 
-	options wamp.Dict // for asking again, see keptOptions
-	clears  uint64    // Authorizers.clears when the question was sent
-	drops   uint64    // Cache.drops when the question was sent
+	options wamp.Dict // the request's options, for asking the authorizer again; see keptOptions
+	clears  uint64    // the value of Authorizers.clears when the authorizer was called
+	drops   uint64    // the value of Cache.drops when the authorizer was called
 	cache   bool
-	until   time.Time // the end of caching; zero for the end of the session
+	until   time.Time // when the cached answer expires; zero if it lasts for the session
 }
 
-// Options returns the options with which to repeat the question. A nil Answer has none.
+// Options returns the request options with which to ask the authorizer again. It returns an empty Dict if a is nil.
 func (a *Answer) Options() wamp.Dict {
 	if a == nil {
 		return wamp.Dict{}
@@ -30,7 +30,7 @@ func (a *Answer) Options() wamp.Dict {
 	return a.options
 }
 
-// readAnswer reads a truth value, or a dictionary with allow, disclose and cache.
+// readAnswer parses an authorizer's result: a boolean, or a dictionary with the keys allow, disclose and cache.
 func readAnswer(action auth.Action, args []any, kwargs map[string]any) (Answer, error) {
 	answer := kwargs
 	if len(args) > 0 {

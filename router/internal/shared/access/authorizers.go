@@ -18,7 +18,7 @@ import (
 const (
 	// Timeout is how long an authorizer may take, including the wait until it is registered.
 	Timeout = 5 * time.Second
-	// retryEvery is how often a question for an authorizer that is not registered is sent again.
+	// retryEvery is how often the call of an authorizer that is not registered is retried.
 	retryEvery = 50 * time.Millisecond
 )
 
@@ -29,27 +29,27 @@ type Authorizers struct {
 	lines  loglimit.Limit
 	open   opencalls.Limits
 
-	// cleared has the number of the last Clear for the realm of authorizers, as an *atomic.Uint64. Numbers are not
-	// used twice, so no answer becomes current again after Forget.
+	// cleared maps a realm's name to the sequence number of its last Clear, as an *atomic.Uint64. Numbers are never reused,
+	// so that no invalidated answer becomes current again after Forget.
 	cleared   sync.Map
 	lastClear atomic.Uint64
-	// absent has the authorizers that were not registered at the last attempt. Requests do not wait for
-	// them again.
-	absent sync.Map // auth.Authorizer: struct{}
+	// absent is the set of authorizers that stayed unreachable for a whole Timeout and have not answered since. Requests do
+	// not wait for them again.
+	absent sync.Map // the keys are of type auth.Authorizer
 }
 
-// NewAuthorizers returns the authorizers that caller reaches.
+// NewAuthorizers returns an Authorizers that makes its calls through caller.
 func NewAuthorizers(caller auth.Caller, log *slog.Logger) *Authorizers {
 	return &Authorizers{caller: caller, log: log}
 }
 
-// Clear outdates all answers of the authorizers that are registered in a realm.
+// Clear invalidates all earlier answers of the authorizers that are registered in realm.
 func (z *Authorizers) Clear(realm string) {
 	count, _ := z.cleared.LoadOrStore(realm, new(atomic.Uint64))
 	count.(*atomic.Uint64).Store(z.lastClear.Add(1))
 }
 
-// Forget drops what is known about the authorizers in a realm that is no longer served.
+// Forget drops the state of the authorizers in a realm that is no longer served.
 func (z *Authorizers) Forget(realm string) {
 	z.cleared.Delete(realm)
 	for by := range z.absent.Range {
@@ -66,21 +66,22 @@ func (z *Authorizers) clears(realm string) uint64 {
 	return 0
 }
 
-// Current reports whether there is an answer, and Clear has not outdated it.
+// Current reports whether a is not nil, and has not been invalidated by Clear.
 func (z *Authorizers) Current(a *Answer) bool {
 	return a != nil && (z == nil || a.clears == z.clears(a.By.Realm))
 }
 
-// Asker is the session that a question is about.
+// Asker describes the session whose request an authorizer is asked to decide.
 type Asker struct {
 	ID wamp.ID
-	// Details is the first argument of the authorizer.
+	// Details describes the session. It is passed to the authorizer as the first argument.
 	Details map[string]any
 	// Gone reports whether the client has closed its connection. It may be nil.
 	Gone func() bool
 }
 
-// Ask returns the answer to a question. It waits for the turn of the session, and then for up to Timeout.
+// Ask calls the authorizer of q, and returns its answer. It first waits for a permit, since the open calls to an authorizer
+// are limited, and then up to Timeout for the answer.
 func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answer {
 	if q.tooLarge {
 		return &Answer{By: q.By, Err: ErrOptionsTooLarge}
@@ -99,8 +100,8 @@ func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answ
 	return &a
 }
 
-// turnOf returns how a question waits. Calls and publications take effect even if their client has gone, so only
-// other questions are dropped then.
+// queueEntry returns the parameters with which q queues for its authorizer. If the client disconnects meanwhile, only a
+// REGISTER or SUBSCRIBE is dropped, because calls and publications still take effect.
 func turnOf(session Asker, q *Question) opencalls.Call {
 	call := opencalls.Call{Realm: q.By.Realm, Procedure: q.By.Procedure, Group: strconv.FormatUint(uint64(session.ID), 36), Patience: Timeout}
 	authID, _ := session.Details["authid"].(string)

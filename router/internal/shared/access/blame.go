@@ -10,8 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
-// Blame returns a sentence if a client's authid or attribute is why the placeholders of a role do not allow a request.
-// Otherwise it returns "". The role is as declared, and attributes may be nil.
+// ExplainPlaceholders returns a sentence that explains a denial, if the cause is that the client's authid or attribute does
+// not fit a placeholder in the role's permissions. Otherwise it returns "". role must still have its placeholders, and
+// attributes may be nil.
 func Blame(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
 	if attributes == nil {
 		attributes = ownuris.Value("")
@@ -21,7 +22,8 @@ func Blame(role *auth.Role, authID string, attributes ownuris.Attributes, r Requ
 
 func allows(role *auth.Role, r Request) bool { return Decide(role, r, nil).Allows(r.Action) }
 
-// blameAuthID explains a request that would be allowed, were the authid one plain component of a URI.
+// explainAuthID returns an explanation if r is denied only because authID is not usable as a single URI component. Otherwise
+// it returns "".
 func blameAuthID(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
 	flaw := ownuris.Flaw(authID)
 	if authID == "" || flaw == "" || !strings.Contains(r.URI, authID) {
@@ -34,7 +36,8 @@ func blameAuthID(role *auth.Role, authID string, attributes ownuris.Attributes, 
 	return fmt.Sprintf("%s does not stand for the authid %q, because that %s", ownuris.Placeholder, authID, flaw)
 }
 
-// blameAttribute explains a request that another value would allow. Denials are listed, so it omits the client's value.
+// explainAttribute returns an explanation if r would be allowed with another value of the client's attribute, and otherwise
+// "". The text omits the client's value, because denials are shown in the list of failed calls.
 func blameAttribute(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
 	name := role.UnfilledAttribute()
 	if name == "" || allows(role.ForClient(authID, attributes), r) {
@@ -48,7 +51,7 @@ func blameAttribute(role *auth.Role, authID string, attributes ownuris.Attribute
 	}
 	helps := func(other string) bool { return allows(role.ForClient(authID, ownuris.Value(other)), r) }
 	helped := slices.ContainsFunc(others, helps)
-	if !helped && strings.Contains(value, ".") { // it takes several components of the URI
+	if !helped && strings.Contains(value, ".") { // such a value spans several components of the URI
 		r.URI = strings.ReplaceAll(r.URI, value, ownuris.StandIn)
 		helped = helps(ownuris.StandIn)
 	}

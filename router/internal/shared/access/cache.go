@@ -11,7 +11,7 @@ import (
 // maxAnswers is how many answers are cached for a session.
 const maxAnswers = 1000
 
-// Cache holds the answers for one session. It is safe for concurrent use.
+// Cache holds the authorizers' answers for one session. It is safe for concurrent use.
 type Cache struct {
 	mu      sync.Mutex
 	answers map[Request]*Answer
@@ -19,7 +19,8 @@ type Cache struct {
 	drops atomic.Uint64
 }
 
-// Drop outdates all answers for the session, also those that are kept elsewhere or are still to come.
+// Drop invalidates all authorizer answers for the session, including answers stored outside the cache and answers to calls
+// in progress.
 func (c *Cache) Drop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -27,10 +28,10 @@ func (c *Cache) Drop() {
 	c.answers = nil
 }
 
-// Dropped reports whether Drop has outdated an answer, which may be nil.
+// Dropped reports whether Drop has invalidated a. It returns false if a is nil.
 func (c *Cache) Dropped(a *Answer) bool { return a != nil && a.drops != c.drops.Load() }
 
-// Fill returns the new answer that ask returns, and stores it if the authorizer allows that.
+// Fill calls ask and returns its answer. It caches the answer if the authorizer allows caching.
 func (c *Cache) Fill(q *Question, ask func() *Answer) *Answer {
 	drops := c.drops.Load()
 	a := ask()
@@ -39,7 +40,8 @@ func (c *Cache) Fill(q *Question, ask func() *Answer) *Answer {
 	return a
 }
 
-// Get returns the authorizer's answer unless it has expired, or nil. See also [Authorizers.Current].
+// Get returns the cached answer of the authorizer by for r, or nil if there is none or it has expired. See also
+// [Authorizers.Current].
 func (c *Cache) Get(by auth.Authorizer, r Request) *Answer {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -49,7 +51,7 @@ func (c *Cache) Get(by auth.Authorizer, r Request) *Answer {
 	return nil
 }
 
-// Put stores an answer if the authorizer allows that.
+// Put caches a as the answer to q, if the authorizer allows caching.
 func (c *Cache) Put(q *Question, a *Answer) {
 	if !a.cache {
 		return

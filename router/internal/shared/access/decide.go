@@ -1,6 +1,6 @@
-// Package access decides what a client may do. Sessions, HTTP requests, event streams, the history,
-// retained events and testaments all use [Decide], both when a request arrives and when the rules
-// change. What outlives its request keeps the authorizer's [Answer] for that.
+// Package access decides what a client may do. Sessions, HTTP requests, event streams, the event history, retained events
+// and testaments all use [Decide], both when a request arrives and when the rules change. For the second check, lasting
+// state such as a subscription keeps the authorizer's [Answer].
 package access
 
 import (
@@ -20,11 +20,12 @@ type Request struct {
 	URI    string
 }
 
-// Decision is the result of Decide.
+// Decision holds the actions that a role may perform on a URI, and any authorizer that must still be asked.
 type Decision struct {
-	// May is the allowed actions, with those for disclosure.
+	// May is the set of allowed actions, including the flags for disclosing identities.
 	May auth.Action
-	// Ask is the authorizer whose answer is missing. May is then what is allowed without it.
+	// Ask is the authorizer that must still be asked, or nil. If it is set, May holds only the actions that are allowed
+	// without its answer.
 	Ask *auth.Authorizer
 }
 
@@ -34,12 +35,12 @@ func (d Decision) Allows(action auth.Action) bool { return d.May&action != 0 }
 // Refuses reports whether the action is forbidden, whatever an authorizer answers.
 func (d Decision) Refuses(action auth.Action) bool { return d.Ask == nil && !d.Allows(action) }
 
-// Decide returns what a role may do. The answer is that of an authorizer to the same request, or nil.
-// It counts only while the role has that authorizer, and never overrides a permission. A nil role may
-// do nothing.
+// Decide returns the actions that role may perform for r. answer is an authorizer's answer to the same request, or nil. The
+// answer is used only while the role has that authorizer, and never overrides a static permission. A nil role may do
+// nothing.
 //
-// The callee of a pattern gets all its calls, so it needs the permission for all URIs. A subscriber
-// needs it for the text of the pattern, and Receives selects its events.
+// The callee of a pattern gets all matching calls, so it needs the permission for all matching URIs. A subscriber needs the
+// permission only for the pattern's text, read as a URI; Receives then filters its events.
 func Decide(role *auth.Role, r Request, answer *Answer) (d Decision) {
 	switch {
 	case r.Match == wamp.Exact:
@@ -59,32 +60,34 @@ func Decide(role *auth.Role, r Request, answer *Answer) (d Decision) {
 	return d.With(answer)
 }
 
-// With returns the decision after an answer, which may be nil or from another authorizer.
+// With returns d completed by an authorizer's answer. It returns d unchanged if answer is nil or is not from d.Ask.
 func (d Decision) With(answer *Answer) Decision {
 	switch {
 	case d.Ask == nil || answer == nil || answer.By != *d.Ask:
 		return d
 	case answer.Err != nil:
-		return Decision{} // a subscription to only the permitted topics would lose events unnoticed
+		// Refuse everything: a pattern subscription that covered only the statically permitted topics would lose events
+		// unnoticed.
+		return Decision{}
 	}
 	return Decision{May: d.May | answer.May}
 }
 
-// Receives reports whether a subscriber gets the events of a topic. The answer is that to its
+// Receives reports whether a subscriber with role may receive the events of topic. answer is the authorizer's answer for the
 // subscription, which may be to a pattern.
 func Receives(role *auth.Role, topic string, answer *Answer) bool {
 	return Decide(role, Request{Action: auth.Subscribe, URI: topic}, answer).Allows(auth.Subscribe)
 }
 
-// Grant is a request whose effect lasts: a subscription or a registration.
+// Grant is an allowed request with a lasting effect, such as a subscription or a registration.
 type Grant struct {
 	Request
-	// Answer holds nil where permissions decided.
+	// Answer holds the authorizer's answer, or nil if the role's static permissions decided.
 	Answer *atomic.Pointer[Answer]
 }
 
-// CallContinues reports whether a call that a role was allowed to make may go on under its new rules.
-// An authorizer counts only if it is the one that allowed the call.
+// CallContinues reports whether an open call of procedure may continue after its caller's role has changed from before to
+// now. If now needs an authorizer, the call continues only if the same authorizer has allowed it.
 func CallContinues(before, now *auth.Role, procedure string) bool {
 	r := Request{Action: auth.Call, URI: procedure}
 	var answer *Answer
@@ -94,8 +97,8 @@ func CallContinues(before, now *auth.Role, procedure string) bool {
 	return Decide(now, r, answer).Allows(auth.Call)
 }
 
-// CallOfRoleContinues is CallContinues for a caller whose authid and attributes are not known. It must hold for each
-// client that was allowed to make the call.
+// CallOfRoleContinues is like CallContinues, for a caller whose authid and attributes are unknown. It returns true only if
+// the call could continue for every client that was allowed to make it.
 func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 	call := Request{Action: auth.Call, URI: procedure}
 	continues := false
@@ -105,7 +108,7 @@ func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 			continue
 		}
 		if now.UnfilledAttribute() != before.UnfilledAttribute() {
-			value = "" // the call proves nothing about the new attribute
+			value = "" // the caller's value of the new attribute is unknown
 		}
 		if continues = CallContinues(earlier, now.ForClient(authID, value), procedure); !continues {
 			return false
@@ -124,8 +127,8 @@ func RefusesAll(role *auth.Role, r Request) bool {
 	return true
 }
 
-// clientsIn yields the pairs of authid and attribute value for which the placeholders of some roles can match a request,
-// and pairs that stand for all other clients.
+// candidateClients yields the pairs of authid and attribute value with which the placeholders of roles can match r. It also
+// yields dummy pairs that represent all other clients.
 func clientsIn(r Request, roles ...*auth.Role) iter.Seq2[string, ownuris.Value] {
 	var values []string
 	for _, role := range roles {

@@ -9,16 +9,16 @@ import (
 )
 
 const (
-	// maxOptions bounds the options of a question, in bytes.
+	// maxOptions is the largest size, in bytes, of the request options that are passed to an authorizer.
 	maxOptions = 256 << 10
-	// maxKeptOptions bounds those that are stored with an answer.
+	// maxKeptOptions is the largest size, in bytes, of the request options that are stored with an authorizer's answer.
 	maxKeptOptions = 512
 )
 
-// ErrOptionsTooLarge is why an authorizer was not asked.
+// ErrOptionsTooLarge is the Answer.Err for a request whose options are too large to pass to an authorizer.
 var ErrOptionsTooLarge = fmt.Errorf("the options exceed %d bytes, the limit for requests that an authorizer decides", maxOptions)
 
-// Question is a request for an authorizer.
+// Question is a client's request, with its options, that an authorizer must decide.
 type Question struct {
 	By auth.Authorizer
 	Request
@@ -27,8 +27,8 @@ type Question struct {
 	tooLarge bool
 }
 
-// NewQuestion returns a question with copies of the URI and the options. The option match of a
-// subscription or registration is that of the request, however often the client has sent it.
+// NewQuestion returns a Question with copies of r.URI and options. It sets the option "match" from r.Match, so that the
+// authorizer sees the effective value even if the client has sent that key several times.
 func NewQuestion(by auth.Authorizer, r Request, options wamp.Dict) *Question {
 	r.URI = strings.Clone(r.URI)
 	if len(options.Raw) > maxOptions {

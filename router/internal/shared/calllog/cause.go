@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Cause is a view.Cause as an index.
+// Cause is the reason why a call is logged. It is the numeric form of view.Cause, for use as an array index.
 type Cause uint8
 
 // The causes; package view describes them.

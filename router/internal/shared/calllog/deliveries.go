@@ -8,22 +8,23 @@ import (
 )
 
 const (
-	// maxDeliveryGroups is how many kinds of deliveries are kept, and deliveriesPerGroup how many of each. A pattern
-	// registration has the calls of several groups of the caller's router, so it is more than view.CallsPerGroup.
+	// maxDeliveryGroups is the most groups of Delivery records that are kept, and deliveriesPerGroup the most records in
+	// each. The latter exceeds view.CallsPerGroup, because one pattern registration serves calls that the caller's router
+	// puts in several groups.
 	maxDeliveryGroups  = 256
 	deliveriesPerGroup = 8
-	// evictionSample is the number of groups among which the oldest one is dropped.
+	// evictionSample is how many groups of deliveries are sampled to choose the oldest for eviction.
 	evictionSample = 8
 )
 
-// Ref names a call at its callee. It has Session and the request id at the caller's own router, and Router and the
-// cluster's number at another one.
+// Ref identifies a call at its callee's router. If the caller is at the same router, Session is the caller's session and
+// Number its request ID. Otherwise Router names the caller's router, and Number is that router's number for the call.
 type Ref struct {
 	Router          string
 	Session, Number uint64
 }
 
-// String returns the name of the call on the administration port.
+// String returns the call's identifier in the form that the administration port uses.
 func (r Ref) String() string {
 	if r.Router != "" {
 		return fmt.Sprintf("%s/%d", r.Router, r.Number)
@@ -31,7 +32,7 @@ func (r Ref) String() string {
 	return fmt.Sprintf("%d.%d", r.Session, r.Number)
 }
 
-// Delivery is a call that a callee of this router had, and that ended with an error or late.
+// Delivery records a call that reached a callee of this router, and then failed or was answered late.
 type Delivery struct {
 	Ref              Ref
 	Realm, Procedure string
@@ -39,7 +40,7 @@ type Delivery struct {
 	Error    string
 	Instance string
 	Ran      time.Duration
-	// At is set by AddDelivery.
+	// At is when the call ended. AddDelivery sets it.
 	At time.Time
 }
 
@@ -47,7 +48,7 @@ type deliveryKind struct{ realm, procedure, errorURI, callerRouter string }
 
 type deliveryGroup struct {
 	kind deliveryKind
-	// latest is a ring, and count the number of deliveries that were added to it.
+	// latest is a ring buffer, and count the number of deliveries that were added to it.
 	latest [deliveriesPerGroup]Delivery
 	count  int
 	last   time.Time
@@ -58,7 +59,7 @@ type deliveries struct {
 	groups map[deliveryKind]*deliveryGroup
 }
 
-// AddDelivery records a delivery. l may be nil.
+// AddDelivery records a call that has failed, or was answered late, at a callee of this router. l may be nil.
 func (l *Log) AddDelivery(d Delivery) {
 	if l == nil {
 		return
@@ -94,7 +95,7 @@ func (all *deliveries) groupOf(kind deliveryKind) *deliveryGroup {
 	return g
 }
 
-// old returns the oldest of a few groups.
+// evictionCandidate returns the least recently used group among a sample of evictionSample groups.
 func (all *deliveries) old() *deliveryGroup {
 	var oldest *deliveryGroup
 	seen := 0
@@ -110,7 +111,7 @@ func (all *deliveries) old() *deliveryGroup {
 	return oldest
 }
 
-// Deliveries returns the last recorded delivery of each call, by the name of the call.
+// Deliveries maps the identifier of each recorded call (Ref.String) to its latest Delivery.
 func (l *Log) Deliveries() map[string]Delivery {
 	l.deliveries.mu.Lock()
 	defer l.deliveries.mu.Unlock()

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Forget drops the groups that are too old to be listed. l may be nil.
+// Forget drops the groups of calls and deliveries whose last call is older than keptFor. l may be nil.
 func (l *Log) Forget() {
 	if l == nil {
 		return

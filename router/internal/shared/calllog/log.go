@@ -1,11 +1,11 @@
 // Package calllog keeps the recent failed and slow calls of one router, without their arguments and results.
 //
-// The caller's router counts a call in the group of its kind: cause, realm, called URI, error URI and role. Each cause
-// has its own bounded set of groups. When a set is full, a group of the declaration or realm with the most groups is
-// dropped. So a flood of one kind displaces no other kind.
+// The caller's router groups calls by their kind: cause, realm, called URI, error URI and role. Each cause has its own
+// bounded set of groups. When a set is full, a group is dropped from the declared procedure or realm that has the most
+// groups. So a flood of one kind displaces no other kind.
 //
-// The caller's router does not learn which callee of another router had a call. The callee's router therefore keeps
-// those deliveries that ended badly or late, and readers join the two by the name of the call.
+// The caller's router does not learn which callee of another router received a call. The callee's router therefore records
+// each call that failed or was late as a [Delivery], and readers join the two records by the call's [Ref].
 package calllog
 
 import (
@@ -22,11 +22,11 @@ import (
 )
 
 const (
-	// maxGroups is how many groups of one cause are kept.
+	// maxGroups is the most groups of similar calls that are kept for each Cause.
 	maxGroups = 64
 	// keptFor is how long a group is kept after its last call.
 	keptFor = time.Hour
-	// MaxText is how many bytes of a client's text are kept.
+	// MaxText is how many bytes are kept of each string that a client has chosen, such as a URI.
 	MaxText = 256
 	// logEvery is the shortest time between two log lines about one group.
 	logEvery = time.Minute
@@ -35,47 +35,49 @@ const (
 	lineBurst = 10
 )
 
-// Pattern is the declaration that covers a called URI.
+// Pattern is the URI and match policy of the declared procedure that a called URI matches.
 type Pattern struct {
 	Match wamp.Match
 	URI   string
 }
 
-// Past is what a router remembers of earlier instances and permissions. Its methods are called under the locks of
+// Past answers questions about a router's earlier registrations and permissions. Its methods are called under the locks of
 // dealer and cluster, and must not block.
 type Past interface {
-	// Promises reports whether callers can expect a callee for a URI that a declared pattern covers.
+	// ExpectsCallee reports whether callers can expect a callee for uri, which matches the declared pattern covering. If
+	// not, a call of uri is the caller's mistake.
 	Promises(realm string, covering Pattern, uri string) bool
-	// CouldCall reports whether a client with a role, a proven authid and attributes was recently allowed to call a URI.
+	// CouldCall reports whether a client with the given role, authenticated authID and attributes was recently allowed to
+	// call uri.
 	CouldCall(realm, role, authID string, attributes ownuris.Attributes, uri string) bool
 }
 
-// Call is a call that has failed or was slow. Add copies the texts that it keeps.
+// Call describes a call that has failed or was slow. Log.Add copies the strings that it keeps.
 type Call struct {
 	Cause                   Cause
 	Realm, URI, Error, Role string
-	// Declared is nil if no declaration covers the URI.
+	// Declared is the declared procedure or pattern that URI matches, or nil.
 	Declared *Pattern
 	Detail   string
 	Caller   string
-	// AuthID is the proven authid of the caller of a denied call.
+	// AuthID is the caller's authenticated authid, if the call was denied.
 	AuthID string
-	// Attributes are those of that caller, or nil.
+	// Attributes holds the caller's attributes if the call was denied. It may be nil.
 	Attributes ownuris.Attributes
-	// Ref names the call at a callee of this router, and Number at a callee of another one. Number may be 0.
+	// Ref identifies the call for a callee of this router, and Number for a callee of another router. Number may be 0.
 	Ref    Ref
 	Number uint64
-	// Took is the time from CALL to the end, and Ran the part of it at a callee, if that is known.
+	// Took is the time from the CALL to the call's end. Ran is the part of that time spent at a callee, if it is known.
 	Took, Ran time.Duration
 	TraceID   string
-	// TimedOutWaiting is true if no callee had the call when its timeout ended.
+	// TimedOutWaiting is true if the call timed out while it was waiting for a callee.
 	TimedOutWaiting bool
-	// AddresseeWithdrawn reports that the call named a drained or departed callee. That says nothing about the health of
-	// the pool, so the call is listed but counts towards no problem.
+	// AddresseeWithdrawn is true if the call was addressed to a specific callee that is drained or has left. That says
+	// nothing about the health of the pool, so the call is listed but raises no problem.
 	AddresseeWithdrawn bool
 }
 
-// Log is the list of one router. It is safe for concurrent use.
+// Log holds the recent failed and slow calls of one router. It is safe for concurrent use.
 type Log struct {
 	Past   Past
 	router string
@@ -87,21 +89,23 @@ type Log struct {
 	runs       runs
 }
 
-// New returns the empty list of a router.
+// New returns an empty Log for the router with the given name.
 func New(router string, past Past, logger *slog.Logger) *Log {
 	return &Log{Past: past, router: router, logger: logger}
 }
 
-// groupSet has the groups of one cause.
+// groupSet holds the groups of similar calls for one Cause.
 type groupSet struct {
 	mu       sync.Mutex
 	groups   map[view.CallKind]*group
 	families map[familyKey]*family
-	// linesUntil is when the log lines written so far have been paid for, at linePause each.
+	// linesUntil rate-limits log lines. Each line moves it linePause further into the future, and logging pauses while it is
+	// too far ahead; see allowLogLine.
 	linesUntil time.Time
 }
 
-// familyKey identifies the groups of one declaration, or those without one in a realm.
+// familyKey identifies a family: all call groups of one declared procedure, or all call groups of a realm's undeclared
+// procedures.
 type familyKey struct {
 	realm    string
 	declared Pattern
@@ -109,7 +113,7 @@ type familyKey struct {
 
 type family struct {
 	key familyKey
-	// size is the number of its groups, and is never 0.
+	// size is the number of call groups in the family, and is never 0.
 	size int
 }
 
@@ -121,7 +125,7 @@ type group struct {
 	detail     string
 	authID     string
 	attributes ownuris.Attributes
-	// latest is a ring. The newest call is at (count-1) modulo its length.
+	// latest is a ring buffer. The newest call is at (count-1) modulo its length.
 	latest   [view.CallsPerGroup]sample
 	loggedAt time.Time
 }
@@ -140,7 +144,7 @@ type sample struct {
 // newest returns the call that came n calls before the last one.
 func (g *group) newest(n uint64) *sample { return &g.latest[(g.count-1-n)%view.CallsPerGroup] }
 
-// Add records a call. l may be nil.
+// Add records a failed or slow call, and may write a rate-limited log line about it. l may be nil.
 func (l *Log) Add(c *Call) {
 	if l == nil {
 		return
@@ -167,7 +171,7 @@ func (l *Log) Add(c *Call) {
 	}
 }
 
-// LoginFailed records a refused log-in. detail is empty unless the router could not decide. l may be nil.
+// LoginFailed records a refused log-in. detail is empty unless the router could not check the credentials. l may be nil.
 func (l *Log) LoginFailed(realm, method, authID, errorURI, detail string) {
 	l.Add(&Call{Cause: LoginFailed, Realm: realm, Role: method, Caller: authID, Error: errorURI, Detail: detail})
 }
@@ -195,7 +199,8 @@ func (s *groupSet) groupOf(c *Call, now time.Time) *group {
 	return g
 }
 
-// setFamily puts a group into the family of the declaration that covers its latest call. An edit can change that.
+// setFamily assigns g to the family of declared, the declared procedure that g's latest call matches. The family can change
+// when declarations are edited.
 func (s *groupSet) setFamily(g *group, declared *Pattern) {
 	key := familyKey{realm: g.kind.Realm}
 	if declared != nil {
@@ -214,7 +219,8 @@ func (s *groupSet) setFamily(g *group, declared *Pattern) {
 	g.family.size++
 }
 
-// mostDispensable returns an expired group, or else the rarest and oldest one of the largest family.
+// evictionCandidate returns the call group to drop from a full set: an expired group, or else a group of the declared
+// procedure or realm with the most groups. Among these it prefers groups with a single call, and then the least recent.
 func (s *groupSet) mostDispensable(now time.Time) *group {
 	var worst *group
 	for _, g := range s.groups {
@@ -228,7 +234,7 @@ func (s *groupSet) mostDispensable(now time.Time) *group {
 		}
 		order := cmp.Or(
 			cmp.Compare(g.family.size, worst.family.size),
-			cmp.Compare(min(worst.count, 2), min(g.count, 2)), // a flood of random URIs has one call of each
+			cmp.Compare(min(worst.count, 2), min(g.count, 2)), // in a flood of random URIs, each group has one call
 			worst.newest(0).at.Compare(last),
 		)
 		if order > 0 {
@@ -250,7 +256,7 @@ func (s *groupSet) leaveFamily(g *group) {
 	}
 }
 
-// takeLine reports whether a line about a group may be logged now.
+// allowLogLine reports whether the rate limits allow a log line about g now. If so, it counts the line.
 func (s *groupSet) takeLine(g *group, now time.Time) bool {
 	if now.Sub(g.loggedAt) < logEvery || s.linesUntil.Sub(now) > (lineBurst-1)*linePause {
 		return false
@@ -318,7 +324,7 @@ func cut(text string) string { return text[:min(len(text), MaxText)] }
 
 func valid(text string) string { return strings.Clone(strings.ToValidUTF8(text, "?")) }
 
-// keep returns a copy of the beginning of a text. It allocates nothing if that equals the previous one.
+// keep returns a copy of text, truncated to MaxText bytes. If that equals previous, it returns previous without allocating.
 func keep(previous, text string) string {
 	if previous == cut(text) {
 		return previous

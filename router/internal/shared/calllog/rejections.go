@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 )
 
-// maxRuns is for how many registrations rejections are counted at a time.
+// maxRuns is the most registrations whose rejected calls are tracked at a time.
 const maxRuns = 1024
 
 // Callee is one registration of a declared procedure at this router.
@@ -18,7 +18,7 @@ type Callee struct {
 	Procedure Pattern
 	Session   uint64
 	Instance  string
-	// Calls has an entry for each call that has ended at the callee. It identifies the registration.
+	// Calls is the histogram of all calls that have ended at the callee. The pointer also identifies the registration.
 	Calls *latency.Histogram
 }
 
@@ -28,7 +28,7 @@ func (c *Callee) calls() uint64 {
 	return counts.Count
 }
 
-// Run is the recent rejections of a callee.
+// Run is a recent series of calls, most of which one callee has rejected; see view.Rejections.
 type Run struct {
 	Callee
 	view.Rejections
@@ -41,8 +41,8 @@ type runs struct {
 	byCallee map[*latency.Histogram]*Run
 }
 
-// AddRejection records that a callee has rejected a call, which Callee.Calls must already count; see view.IsRejection.
-// recent is the callee's view.RecentCount. l may be nil.
+// AddRejection records that a callee has rejected a call (see view.IsRejection). by.Calls must already include that call.
+// recent is the callee's number of recent calls, from its view.RecentCount. l may be nil.
 func (l *Log) AddRejection(by Callee, errorURI string, recent uint64) {
 	if l == nil {
 		return
@@ -64,7 +64,7 @@ func (l *Log) AddRejection(by Callee, errorURI string, recent uint64) {
 	run.Add(keep(run.Error, errorURI), by.calls(), recent, time.Now())
 }
 
-// Runs returns the runs of rejections that have not ended, in no order, and drops the others.
+// Runs returns the ongoing series of rejected calls, one per callee, in no order. It drops the series that have ended.
 func (l *Log) Runs() []Run {
 	l.runs.mu.Lock()
 	defer l.runs.mu.Unlock()

@@ -1,4 +1,5 @@
-// Package clientlog logs what happens to clients, bounded in rate and length.
+// Package clientlog logs events that concern clients, such as refused connections and ended sessions. It limits the rate and
+// the length of the lines.
 package clientlog
 
 import (
@@ -11,23 +12,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/session"
 )
 
-// maxLoggedText is how many bytes of a client's text are logged.
+// maxLoggedText is how many bytes are logged of each string that a client has chosen.
 const maxLoggedText = 256
 
-// Log is the log of one replica.
+// Log writes one router's rate-limited log lines about clients.
 type Log struct {
 	*slog.Logger
-	Level slog.Level // of events
+	Level slog.Level // the level at which Event logs
 
 	endings, refusals, renewals, throttled loglimit.Limit
 }
 
-// Event logs an event that concerns a client, within the limit for its kind.
+// Event logs message at l.Level, unless the rate limiter limit suppresses it.
 func (l *Log) Event(limit *loglimit.Limit, message string, attributes func() []any) {
 	limit.Log(l.Logger, l.Level, message, attributes)
 }
 
-// Ended logs that the router ended a session, or refused a client without one.
+// Ended logs that the router has ended a session, or has refused a client that had no session yet.
 func (l *Log) Ended(e session.Ending) {
 	if e.Session == 0 {
 		l.Event(&l.endings, "client refused", func() []any {
@@ -76,7 +77,7 @@ func address(peer net.Addr) string {
 	return peer.Network() + ":" + peer.String()
 }
 
-// Truncate returns the beginning of a client's text, as valid UTF-8.
+// Truncate shortens a client's string to maxLoggedText bytes for logging, and makes it valid UTF-8.
 func Truncate(name string) string {
 	if len(name) > maxLoggedText {
 		name = name[:maxLoggedText] + "…"

@@ -1,4 +1,5 @@
-// Package slowmeta names the optional interfaces of dealer.MetaProcedures. That interface is released, and gains no method.
+// Package slowmeta defines the optional interfaces with which a dealer.MetaProcedures answers calls asynchronously. They are
+// separate because dealer.MetaProcedures is released, and so cannot gain methods.
 package slowmeta
 
 import (
@@ -6,14 +7,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Procedures are dealer.MetaProcedures of which some answer later.
+// Procedures is a dealer.MetaProcedures that answers some procedures asynchronously.
 type Procedures interface {
-	// Start begins a call that done answers. It reports false for a procedure that answers at once.
+	// Start begins an asynchronous call, and later passes its result to done. It returns false if procedure is answered
+	// synchronously.
 	Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) bool
 }
 
-// CancelableProcedures are dealer.MetaProcedures whose slow calls can be given up.
+// CancelableProcedures is a dealer.MetaProcedures whose asynchronous calls can be canceled.
 type CancelableProcedures interface {
-	// StartCancelable is like Start. cancel is nil for a call that cannot be given up.
+	// StartCancelable is like Procedures.Start, but also returns a function that cancels the call. cancel is nil if the call
+	// cannot be canceled.
 	StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool)
 }

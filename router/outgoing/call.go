@@ -12,22 +12,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxCallPause is the longest pause between two attempts of a call. A longer Retry-After ends the call.
+// maxCallPause is the longest backoff between two HTTP requests for one call. If Retry-After asks for more, the call is not
+// retried.
 const maxCallPause = 5 * time.Second
 
-// format converts between calls and HTTP.
+// format converts a WAMP call to an HTTP request, and the HTTP response to the call's answer.
 type format interface {
-	// request returns the request for a call. The error is for the caller.
+	// request builds the HTTP request for call. The text of an error is sent to the WAMP caller.
 	request(t *target, call *message) (*request, error)
-	// answer returns the answer for a complete response.
+	// answer converts a completely read HTTP response to a WAMP result or error.
 	answer(a *attempt, body []byte) answer
 }
 
-// answer is a RESULT, or an ERROR if error has its URI.
+// answer is the WAMP answer to a call: an ERROR if the field error holds a URI, and otherwise a RESULT.
 type answer struct {
 	error   string
 	payload wamp.Payload
-	// mayHaveRun reports that the service may have executed an attempt before the last one.
+	// mayHaveRun is true if the call was retried, and the HTTP service may have executed an earlier attempt.
 	mayHaveRun bool
 }
 
@@ -55,7 +56,7 @@ func (c *callee) call(ctx context.Context, call *message) answer {
 	return result
 }
 
-// answerTo returns the answer for the last attempt of a call.
+// answerTo converts a, the last HTTP attempt of a call, to a WAMP result or error.
 func (c *callee) answerTo(ctx context.Context, spec *serviceSpec, a *attempt, body []byte) answer {
 	switch {
 	case ctx.Err() != nil:
@@ -71,7 +72,8 @@ func (c *callee) answerTo(ctx context.Context, spec *serviceSpec, a *attempt, bo
 	return result
 }
 
-// sendWithRetries returns the last attempt, and whether the service may have executed an earlier one.
+// sendWithRetries sends r, and retries it as far as spec allows. It returns the last attempt, and whether the HTTP service
+// may have executed an earlier attempt.
 func (c *callee) sendWithRetries(ctx context.Context, spec *serviceSpec, r *request, body *responseBody) (last *attempt, mayHaveRun bool) {
 	pauses := newBackoff(maxCallPause)
 	for left := spec.retries; ; left-- {
@@ -92,7 +94,7 @@ func (a *attempt) declined() bool {
 	return !a.sent || a.status == http.StatusTooManyRequests || a.status == http.StatusServiceUnavailable
 }
 
-// repeats reports whether another attempt is safe and can succeed.
+// shouldRetry reports whether a retry after attempt a is safe and can succeed.
 func (s *serviceSpec) repeats(a *attempt) bool {
 	switch {
 	case a.denied(), errors.Is(a.err, errTooLarge):
@@ -103,7 +105,7 @@ func (s *serviceSpec) repeats(a *attempt) bool {
 	return s.idempotent && (a.err != nil || a.status == http.StatusBadGateway || a.status == http.StatusGatewayTimeout)
 }
 
-// failureOf returns the answer for an attempt without a complete response. It names no address, since
+// failureOf returns the WAMP error for an attempt that got no complete response. The error's text names no address, since
 // callers may be outside the cluster.
 func (s *serviceSpec) failureOf(a *attempt) answer {
 	switch {

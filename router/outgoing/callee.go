@@ -16,13 +16,14 @@ import (
 )
 
 const (
-	// maxOpenCalls is the concurrency of a callee, unless its procedure declares a lower one.
+	// maxOpenCalls is the most concurrent calls that one router sends to a procedure's HTTP service, unless the procedure
+	// declares a lower limit.
 	maxOpenCalls = 256
-	// maxRegisterPause is the longest pause after a refused registration.
+	// maxRegisterPause is the longest backoff before a refused registration is retried.
 	maxRegisterPause = 5 * time.Second
 )
 
-// callee serves one procedure on this replica, with a goroutine for each call.
+// callee is a built-in callee that forwards the calls of one procedure to an HTTP service, with a goroutine for each call.
 type callee struct {
 	cfg      *ServicesConfig
 	key      cluster.ProcedureKey
@@ -34,17 +35,18 @@ type callee struct {
 	lines    loglimit.Limit
 	requests requestCounts
 
-	ctx          context.Context // ends when calls are aborted
-	wanted       context.Context // ends with retire
+	ctx          context.Context // canceled to abort the open calls
+	wanted       context.Context // canceled by retire, to unregister the procedure
 	retire       context.CancelFunc
-	unregistered chan wamp.Payload // why the registration was refused or revoked
+	unregistered chan wamp.Payload // receives the reason why the registration was refused or revoked
 	calls        sync.WaitGroup
-	cancels      sync.Map // wamp.ID of an invocation: context.CancelFunc
+	cancels      sync.Map // maps an invocation's wamp.ID to its context.CancelFunc
 
-	// reader is held for the methods of dealer that belong to the reader of a connection.
+	// reader serializes the calls of those dealer.Client methods that normally only a connection's reader goroutine calls.
 	reader sync.Mutex
 	conn   conn
-	// awaitDeferred waits for the messages that the session still converts for receive.
+	// awaitDeferred waits until the session has passed to receive all messages that it is still converting in the
+	// background.
 	awaitDeferred func()
 }
 
@@ -62,7 +64,7 @@ func newCallee(ctx context.Context, cfg *ServicesConfig, key cluster.ProcedureKe
 	return c
 }
 
-// run keeps the procedure registered until the callee is retired, and then lets its open calls end.
+// run keeps the procedure registered until retire is called, and then waits for the open calls to end.
 func (c *callee) run() {
 	for pauses := newBackoff(maxRegisterPause); c.wanted.Err() == nil; {
 		c.dealer.RegisterInternal(c.key.Match, c.key.URI, c.spec.Load().invoke, maxOpenCalls)
@@ -88,7 +90,7 @@ func (c *callee) run() {
 	c.calls.Wait()
 }
 
-// receive handles a message of the dealer, which may hold its lock. It never blocks.
+// receive handles a message from the dealer. It never blocks, because the dealer may be holding its lock.
 func (c *callee) receive(m *wamp.Message) error {
 	switch m.Type {
 	case wamp.Invocation:
@@ -112,13 +114,14 @@ func (c *callee) registerAgain(why wamp.Payload) {
 	}
 }
 
-// invoke starts a call. The dealer answers the caller if it returns an error.
+// invoke starts the HTTP request for an INVOCATION in a new goroutine. If invoke returns an error, the dealer sends that
+// error to the caller.
 func (c *callee) invoke(m *wamp.Message) error {
 	call := message{c.key.URI, m.Dict, m.Payload}
 	if called, ok := m.Dict.Str("procedure"); ok {
 		call.uri = called
 	}
-	size := 2 * call.size() // the copy and the body of the request
+	size := 2 * call.size() // for the copy of the call, and for the HTTP request's body
 	if c.cfg.Memory.Take(size) != nil {
 		return &cluster.Error{URI: wamp.ErrUnavailable, Message: "the router has no memory for the request (limits.memory)"}
 	}
@@ -135,10 +138,10 @@ func (c *callee) invoke(m *wamp.Message) error {
 	return nil
 }
 
-// reply passes an answer to the dealer.
+// reply passes the result or error of an invocation to the dealer.
 func (c *callee) reply(invocation wamp.ID, a answer) {
 	if c.ctx.Err() != nil {
-		return // Leave reports the call as lost, so that an idempotent one is sent again
+		return // Leave reports the call as lost, so that an idempotent call is retried
 	}
 	c.reader.Lock()
 	defer c.reader.Unlock()

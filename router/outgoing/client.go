@@ -29,12 +29,13 @@ const (
 	maxRedirects      = 5
 	maxResponseHeader = 64 << 10
 	maxIdle           = 256
-	// idleTimeout is below the 5 s after which Node.js, Apache and uvicorn close a connection. A request
-	// that meets that close fails, and cannot always be repeated.
+	// idleTimeout is how long an idle connection is kept. It is below the 5 s after which Node.js, Apache and uvicorn close
+	// one, because a request that races with the server's close fails, and cannot always be retried.
 	idleTimeout = 4 * time.Second
 )
 
-// Client sends requests to allowed hosts. It uses no proxy, which would hide their addresses.
+// Client sends HTTP requests to the hosts that spec.egress allows. It uses no proxy, because it could then not check the
+// hosts' addresses.
 type Client struct {
 	agent   string
 	guard   guard // copied for each transport
@@ -69,8 +70,8 @@ func newHTTPClient(g guard) *http.Client {
 	}}
 }
 
-// checkRedirect follows redirects that keep the method and TLS. Another origin gets neither the declared
-// headers nor the signature. The guard checks its host.
+// checkRedirect allows a redirect only if it keeps the HTTP method and does not downgrade from https. Another origin gets
+// neither the declared headers nor the signature. The new host is checked against spec.egress when it is dialed.
 func checkRedirect(next *http.Request, via []*http.Request) error {
 	first, last := via[0], via[len(via)-1]
 	if len(via) > maxRedirects || next.Method != first.Method || last.URL.Scheme == "https" && next.URL.Scheme != "https" {
@@ -94,13 +95,13 @@ func sameOrigin(a, b *url.URL) bool {
 	return a.Scheme == b.Scheme && strings.EqualFold(a.Hostname(), b.Hostname()) && cmp.Or(a.Port(), port) == cmp.Or(b.Port(), port)
 }
 
-// request is what all attempts for one event or call have in common.
+// request is the HTTP request for one event or call. All retries reuse it.
 type request struct {
-	id          string // for de-duplication by the receiver
+	id          string // sent as Webhook-Id, so that the receiver can detect duplicates
 	method, url string
-	header      http.Header // those of the target replace them
+	header      http.Header // the target's declared headers override these
 	body        []byte
-	details     wamp.Dict // of the event or call, for its trace context
+	details     wamp.Dict // the WAMP details of the event or call, which carry its trace context
 }
 
 // attempt is the outcome of sending a request once.
@@ -123,7 +124,7 @@ func (a *attempt) String() string {
 	return "status " + strconv.Itoa(a.status)
 }
 
-// send makes one attempt within the timeout of the target. read consumes the response.
+// send sends r once, within the timeout of t. read consumes the response's body.
 func (c *Client) send(ctx context.Context, t *target, r *request, read func(*http.Response) error) *attempt {
 	if t.problem != nil {
 		return &attempt{err: denial{t.problem}}

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// conn is the connection of a callee's session. It implements session.Conn and passes each message to a
-// function.
+// conn implements session.Conn for the built-in callee of an HTTP service. It passes each message from the dealer to
+// receive.
 type conn struct {
 	receive func(*wamp.Message) error
 	info    transport.Info
@@ -27,7 +27,7 @@ func (c *conn) Via() *backlog.Via                             { return &c.via }
 // Output implements contract.OutputReporter.
 func (c *conn) Output() contract.Output { return contract.UnbufferedOutput() }
 
-// The other methods have no effect: a callee gets no events, and there is no socket or buffer.
+// The other methods of session.Conn do nothing: the callee gets no events, and there is no socket or buffer.
 func (c *conn) SendEncoded([]byte) error              { return nil }
 func (c *conn) ReadMessage() ([]byte, error)          { return nil, io.EOF }
 func (c *conn) Wake()                                 {}

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// requestCounts counts attempts by their result.
+// requestCounts counts outgoing HTTP requests, including retries, by their result.
 type requestCounts struct {
 	denied, failed atomic.Uint64
 	byClass        [4]atomic.Uint64 // 2xx to 5xx
@@ -22,7 +22,7 @@ func (c *requestCounts) add(a *attempt) {
 	}
 }
 
-// byResult returns the totals by their labels in metrics.
+// byResult maps each value of the metric label "result" to its number of requests.
 func (c *requestCounts) byResult() map[string]uint64 {
 	all := map[string]uint64{"denied": c.denied.Load(), "error": c.failed.Load()}
 	for i := range c.byClass {

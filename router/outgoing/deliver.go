@@ -9,25 +9,26 @@ import (
 )
 
 const (
-	// The longest pauses between two attempts for an event: usually, by Retry-After, and during a drain.
+	// The longest pauses between two attempts to deliver an event: with normal backoff, when Retry-After asks for more, and
+	// during a drain.
 	maxWebhookPause = 30 * time.Second
 	maxAskedPause   = 5 * time.Minute
 	maxDrainPause   = time.Second
 	// gonePause is how long a URL gets no request after the status 410.
 	gonePause = 5 * time.Minute
-	// maxRejections is how often an event is sent that its receiver rejects.
+	// maxRejections is the number of rejections, such as 400 Bad Request, after which a webhook's event is dropped.
 	maxRejections = 3
 	// maxDiscarded is how much of a response is read so that its connection can be used again.
 	maxDiscarded = 64 << 10
 )
 
-// rejections are the statuses that concern the event itself. Standard Webhooks counts them as failures,
-// but repeating such an event until maxAge would block later ones.
+// rejections are the HTTP statuses with which a receiver objects to the event itself. Standard Webhooks treats them like
+// other failures, but retrying such an event until maxAge would block later events.
 var rejections = []int{
 	http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity,
 }
 
-// retirement records that a URL answered with 410 Gone.
+// goneURL records that a URL answered with 410 Gone, and until when it gets no requests.
 type retirement struct {
 	url   string
 	until time.Time
@@ -91,7 +92,7 @@ func (w *webhook) send(spec *webhookSpec, e *event, body []byte) *attempt {
 }
 
 func discardBody(response *http.Response) error {
-	_, _ = io.CopyN(io.Discard, response.Body, maxDiscarded) // the status alone decides
+	_, _ = io.CopyN(io.Discard, response.Body, maxDiscarded) // only the status decides whether the delivery succeeded
 	return nil
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// statusErrors are the errors for HTTP statuses. docs/http-reference.md has the same table.
+// statusErrors maps the status of an HTTP service's response to a WAMP error URI. docs/http-reference.md has the same table.
 var statusErrors = map[int]string{
 	http.StatusBadRequest:            wamp.ErrInvalidArgument,
 	http.StatusUnprocessableEntity:   wamp.ErrInvalidArgument,
@@ -46,7 +46,7 @@ func (jsonFormat) answer(a *attempt, body []byte) answer {
 	if len(body) == 0 {
 		return answer{}
 	}
-	// The list is parsed too, since it is one level deeper than the body.
+	// Validate args too: it is nested one level deeper than body, and may exceed the depth limit.
 	args := slices.Concat([]byte("["), body, []byte("]"))
 	for _, text := range [][]byte{body, args} {
 		if _, err := wamp.ParseValue(wamp.JSON, text); err != nil {
@@ -56,8 +56,8 @@ func (jsonFormat) answer(a *attempt, body []byte) answer {
 	return answer{payload: wamp.Payload{Format: wamp.JSON, Args: args}}
 }
 
-// namedError reads {"error": URI, "args": […], "kwargs": {…}}. The URI needs a dot, since many frameworks
-// have a word such as Forbidden in that field.
+// namedError parses a response body of the form {"error": URI, "args": […], "kwargs": {…}}, and reports whether body has
+// that form. The URI must contain a dot, since many frameworks put a word such as Forbidden in that field.
 func namedError(body []byte) (answer, bool) {
 	value, err := wamp.ParseValue(wamp.JSON, body)
 	if err != nil {

@@ -17,11 +17,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxHeadArgument bounds each argument other than body, in bytes.
+// maxHeadArgument is the largest size, in bytes, of each of the call arguments method, url, headers and params.
 const maxHeadArgument = 16 << 10
 
 var (
-	// requestArguments are the names of the arguments, in their positional order.
+	// requestArguments names the call arguments that describe an HTTP request, in their positional order.
 	requestArguments = []string{"method", "url", "body", "headers", "params"}
 	requestMethods   = []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"}
 )
@@ -32,7 +32,7 @@ type requestFormat struct {
 	crossbar bool
 }
 
-// described is a request as its caller describes it.
+// requestDescription is an HTTP request as the arguments of a WAMP call describe it.
 type described struct {
 	method, url, body string
 	headers, params   map[string][]string
@@ -84,7 +84,8 @@ func (f requestFormat) answer(a *attempt, body []byte) answer {
 	return answer{payload: payload}
 }
 
-// inUTF8 converts a body from its declared character set. Without a known one it returns the body as it is.
+// inUTF8 converts body to UTF-8 from the character set that contentType names. It returns body unchanged if that character
+// set is missing or unsupported.
 func inUTF8(body []byte, contentType string) []byte {
 	_, parameters, _ := mime.ParseMediaType(contentType)
 	var from *charmap.Charmap
@@ -130,7 +131,7 @@ func (d *described) read(p wamp.Payload) error {
 	return nil
 }
 
-// set reads one argument. null counts as absent.
+// set validates and stores the call argument with the given name. A null is treated as absent.
 func (d *described) set(name string, value wamp.Value) (err error) {
 	switch {
 	case !slices.Contains(requestArguments, name):
@@ -192,8 +193,8 @@ func textsOf(value wamp.Value) (map[string][]string, error) {
 	return all, nil
 }
 
-// resolveBelow resolves a reference as a browser does, and adds query parameters. The result has to lie below
-// the declared URL, whose own parameters cannot be replaced.
+// resolveBelow resolves reference against the URL declared, as a browser does, and adds params to the query. The result must
+// have the same origin as declared, and lie at or below its path. The query parameters of declared cannot be overridden.
 func resolveBelow(declared, reference string, params url.Values) (string, error) {
 	base, err := url.Parse(declared)
 	if err != nil {
@@ -205,7 +206,8 @@ func resolveBelow(declared, reference string, params url.Values) (string, error)
 	if err != nil {
 		return "", fmt.Errorf("the argument url is malformed: %w", withoutURL(err))
 	}
-	// Servers differ in what they decode and in what separates segments.
+	// Look for ".." in the decoded path and with all possible separators, because servers differ in how they decode and
+	// split paths.
 	segments := strings.FieldsFunc(u.Path, func(r rune) bool { return r == '/' || r == '\\' || r == ';' })
 	if u.Scheme != base.Scheme || u.Host != base.Host || u.User != nil || slices.Contains(segments, "..") ||
 		!strings.HasPrefix(u.EscapedPath()+"/", strings.TrimSuffix(base.EscapedPath(), "/")+"/") {
@@ -222,8 +224,8 @@ func resolveBelow(declared, reference string, params url.Values) (string, error)
 	return u.String(), nil
 }
 
-// restoreBare removes the = that package url adds to a parameter which was written without one, as in ?wsdl. If a name was
-// written several times, the last one decides.
+// restoreBare removes from the query encoded the "=" that package url adds to a parameter without a value, as in ?wsdl.
+// written is the original query. If a name occurs there several times, its last occurrence decides.
 func restoreBare(encoded, written string) string {
 	bare := map[string]bool{}
 	for parameter := range strings.SplitSeq(written, "&") {
@@ -241,8 +243,8 @@ func restoreBare(encoded, written string) string {
 	return strings.Join(parameters, "&")
 }
 
-// encodeWithDeclared encodes a query in which the declared parameters replace those of the same name. Parameters that
-// package url cannot parse, such as a=1;2, stay as they are written.
+// encodeWithDeclared encodes query together with the raw query declared, whose parameters override any of the same name.
+// Declared parameters that package url cannot parse, such as a=1;2, are kept verbatim.
 func encodeWithDeclared(query url.Values, declared string) string {
 	var verbatim string
 	for parameter := range strings.SplitSeq(declared, "&") {

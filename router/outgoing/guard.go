@@ -15,21 +15,21 @@ import (
 )
 
 const (
-	// connectTimeout bounds the look-up, connection and TLS handshake together.
+	// connectTimeout limits the total time for the DNS lookup, the connection and the TLS handshake.
 	connectTimeout = 30 * time.Second
-	// addressTimeout bounds the connection to an address that is not the last one of its host.
+	// addressTimeout is how long a connection attempt may take before the host's next IP address is tried.
 	addressTimeout = 3 * time.Second
 )
 
 // denial is the error of a request that the configuration does not allow.
 type denial struct{ error }
 
-// guard opens the connections that an Egress allows. It dials the address that it has checked, so a second
-// DNS answer cannot lead elsewhere.
+// guard opens the connections that spec.egress allows. It dials the IP address that it has checked, so DNS rebinding cannot
+// redirect a request.
 type guard struct {
 	egress *v1alpha1.Egress
-	api    netip.Addr            // of the Kubernetes API
-	roots  func() *x509.CertPool // trusted authorities
+	api    netip.Addr            // the address of the Kubernetes API
+	roots  func() *x509.CertPool // returns the trusted certificate authorities
 	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	dial   func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -57,7 +57,7 @@ func (g *guard) open(ctx context.Context, hostPort string, secure bool) (net.Con
 	return g.handshake(ctx, conn, host, to)
 }
 
-// resolve returns the allowed addresses of a host, at least one.
+// resolve returns the IP addresses of host that spec.egress allows, or an error if there are none.
 func (g *guard) resolve(ctx context.Context, host string, port uint16) (allowed []netip.AddrPort, err error) {
 	if err := g.egress.CheckHost(host, port); err != nil {
 		return nil, denial{err}
@@ -96,8 +96,8 @@ func (g *guard) dialFirst(ctx context.Context, addresses []netip.AddrPort) (net.
 	return conn, addresses[last], err
 }
 
-// handshake starts TLS. The Kubernetes API has more addresses than that of its Service, so it is also
-// recognized by its certificate.
+// handshake starts TLS on conn, and refuses the Kubernetes API server unless spec.egress allows it. It recognizes that
+// server by its certificate, because the server has other addresses besides its Service's.
 func (g *guard) handshake(ctx context.Context, conn net.Conn, host string, to netip.AddrPort) (net.Conn, error) {
 	secured := tls.Client(conn, &tls.Config{
 		ServerName: host, RootCAs: g.roots(), MinVersion: tls.VersionTLS12,
@@ -117,7 +117,7 @@ func (g *guard) handshake(ctx context.Context, conn net.Conn, host string, to ne
 	return secured, nil
 }
 
-// trustedRoots returns the authorities of the system and those of an Egress.
+// trustedRoots returns the system's certificate authorities, plus egress.CertificateAuthority.
 func trustedRoots(egress *v1alpha1.Egress) *x509.CertPool {
 	roots, err := x509.SystemCertPool()
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // messageOverhead is the memory of a message besides its content, in bytes.
 const messageOverhead = 256
 
-// jsonHeader is shared by all requests with a message as their body.
+// jsonHeader is the header of all requests whose body is an event or call in JSON. They share this map.
 var jsonHeader = http.Header{"Content-Type": {"application/json"}}
 
 // message is an event or a call, in any serialization.
@@ -24,12 +24,13 @@ func (m *message) size() int {
 	return messageOverhead + len(m.uri) + len(m.details.Raw) + m.payload.Size()
 }
 
-// clone returns a copy that outlives the frame of the message.
+// clone returns a deep copy of m, which stays valid after the buffer that m was decoded from is reused.
 func (m *message) clone() message {
 	return message{strings.Clone(m.uri), m.details.Clone(), m.payload.Clone()}
 }
 
-// maxConverted bounds the arguments in JSON, which can take six times their size. The largest message fits in base64.
+// maxConverted limits the size of a payload after conversion to JSON, which can make it six times larger. The limit leaves
+// room for the largest WAMP message in base64.
 const maxConverted = 24 << 20
 
 // encode returns the message as a JSON object, with its URI in the field uriField.

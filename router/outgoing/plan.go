@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Plan has the webhooks and HTTP services of a set of documents, with the values of their Secrets.
+// Plan holds the webhooks and HTTP services that a set of documents declares, with their Secret references resolved.
 type Plan struct {
-	// Problems has a sentence for each one that cannot send requests.
+	// Problems holds a message for each webhook or HTTP service that cannot send requests.
 	Problems []string
 
 	webhooks map[webhookKey]*webhookSpec
@@ -48,8 +48,8 @@ type target struct {
 	problem     error // why no request can be sent
 }
 
-// Compile returns the plan of validated documents. A webhook with a problem queues its events, and a
-// service with a problem is left out.
+// Compile returns the Plan for docs, which must be validated. If a target is unusable, for example because a Secret is
+// missing, a webhook still queues its events, but an HTTP service is left out.
 func Compile(docs *config.Documents) *Plan {
 	p := &Plan{webhooks: map[webhookKey]*webhookSpec{}, services: map[cluster.ProcedureKey]*serviceSpec{}}
 	served := map[string]*v1alpha1.WampRealm{}

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// webhook is the queue of one webhook. It has goroutines only while it has events.
+// webhook queues and delivers the events of one webhook. Its worker goroutines run only while events are queued.
 type webhook struct {
 	client *Client
 	memory *budget.Budget
@@ -23,7 +23,7 @@ type webhook struct {
 	lines  loglimit.Limit
 	spec   atomic.Pointer[webhookSpec]
 	gone   atomic.Pointer[retirement] // nil until a response has the status 410
-	ctx    context.Context            // ends in close
+	ctx    context.Context            // canceled by close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
@@ -65,7 +65,7 @@ func (w *webhook) offer(e *cluster.Event) {
 		return
 	}
 	if w.queued.Load() >= int64(spec.queueLength) || w.memory.Take(m.size()) != nil {
-		w.overflowed.Add(1) // a worker logs it, since writing a line can block
+		w.overflowed.Add(1) // a worker logs the overflow, since logging can block
 		return
 	}
 	w.queued.Add(1)
@@ -73,7 +73,7 @@ func (w *webhook) offer(e *cluster.Event) {
 	w.startWorkers()
 }
 
-// startWorkers starts a goroutine for each event, up to the concurrency. Called with mu held.
+// startWorkers starts a goroutine for each queued event, up to the webhook's concurrency limit. Called with mu held.
 func (w *webhook) startWorkers() {
 	for w.workers < min(w.spec.Load().concurrency, int(w.queued.Load())) {
 		w.workers++
@@ -87,7 +87,7 @@ func (w *webhook) startWorkers() {
 	}
 }
 
-// next returns the oldest waiting event, or nil when the worker is to end.
+// next dequeues the oldest event. It returns nil if the calling worker should exit.
 func (w *webhook) next() *event {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -101,7 +101,7 @@ func (w *webhook) next() *event {
 	return e
 }
 
-// update applies a declaration. After a change, failed requests are repeated at once.
+// update replaces the webhook's settings. If they have changed, failed requests are retried at once.
 func (w *webhook) update(spec *webhookSpec) {
 	if !reflect.DeepEqual(w.spec.Swap(spec), spec) {
 		w.gone.Store(nil)
@@ -122,7 +122,7 @@ func (w *webhook) wake() {
 	w.startWorkers()
 }
 
-// current returns the declaration, and a channel that is closed at the next change or drain.
+// current returns the webhook's settings, and a channel that is closed when they change or a drain begins.
 func (w *webhook) current() (*webhookSpec, <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

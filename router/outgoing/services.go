@@ -25,39 +25,39 @@ type Realm struct {
 // ServicesConfig configures Services.
 type ServicesConfig struct {
 	Client *Client
-	// Realm returns a realm of the plan that is being applied.
+	// Realm looks up a realm by name. It is called only for realms in the Plan that is being applied.
 	Realm    func(name string) Realm
 	Sessions session.Config
 	// Memory is the budget for requests and responses.
 	Memory *budget.Budget
-	// MessageSize bounds an answer, in bytes.
+	// MessageSize is the largest payload, in bytes, of a call's result or error.
 	MessageSize int64
 	Logger      *slog.Logger
 }
 
-// Services are the callees that this replica registers for procedures with an HTTP service. They are
-// callees of the dealer like others, so timeouts, cancellation, concurrency and metrics apply. Services is
-// safe for concurrent use.
+// Services manages the built-in callees that this router registers for procedures with an HTTP service. The dealer treats
+// them like other callees, so timeouts, cancellation, concurrency and metrics apply. Services is safe for concurrent use.
 type Services struct {
 	cfg    ServicesConfig
-	ctx    context.Context // ends in Close
+	ctx    context.Context // canceled by Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
 	mu       sync.Mutex
 	declared map[cluster.ProcedureKey]*callee
-	running  map[wamp.ID]*dealer.Client // by session; includes retired callees with open calls
+	running  map[wamp.ID]*dealer.Client // keyed by session ID; includes unregistered callees with open calls
 	stopped  bool
 }
 
-// NewServices returns an empty set.
+// NewServices returns a Services without callees. Apply adds them.
 func NewServices(cfg ServicesConfig) *Services {
 	s := &Services{cfg: cfg, declared: map[cluster.ProcedureKey]*callee{}, running: map[wamp.ID]*dealer.Client{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
 
-// Apply makes the callees those of a plan, whose realms must be served. Open calls continue as they began.
+// Apply adds, updates and removes callees to match p. The realms of p must already be served. Open calls keep their previous
+// settings.
 func (s *Services) Apply(p *Plan) {
 	s.replace(p.services)
 	for _, c := range s.Callees() {
@@ -107,7 +107,7 @@ func (s *Services) Callee(session wamp.ID) *dealer.Client {
 	return s.running[session]
 }
 
-// Requests returns the number of attempts for each procedure, by result.
+// Requests maps each procedure to its numbers of HTTP requests, including retries, by result.
 func (s *Services) Requests() map[cluster.ProcedureKey]map[string]uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,12 +15,12 @@ const (
 	pollEvery = 5 * time.Millisecond
 )
 
-// newBackoff returns pauses that double up to longest, each varied by a quarter.
+// newBackoff returns an exponential backoff that doubles up to longest, with 25 % jitter.
 func newBackoff(longest time.Duration) *backoff.ExponentialBackOff {
 	return &backoff.ExponentialBackOff{InitialInterval: firstPause, RandomizationFactor: 0.25, Multiplier: 2, MaxInterval: longest}
 }
 
-// retryAfter returns the pause that a response asks for, or 0.
+// retryAfter returns the delay that the header Retry-After in h asks for, or 0.
 func retryAfter(h http.Header) time.Duration {
 	value := h.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil {

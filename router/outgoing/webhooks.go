@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// queuesPart is the fraction of a router's memory for the queues of all webhooks: an eighth.
+	// queuesMemoryDivisor limits the queues of all webhooks together to an eighth of the router's memory budget.
 	queuesPart = 8
-	// defaultQueuesMemory is their memory in a router without a limit, in bytes.
+	// defaultQueuesMemory is how many bytes the queues of all webhooks may use if the router has no memory limit.
 	defaultQueuesMemory = 128 << 20
 )
 
@@ -26,18 +26,19 @@ type Webhooks struct {
 
 	mu  sync.Mutex
 	all map[webhookKey]*webhook
-	// byRealm has the same webhooks. Exporters keep its slices, so Apply makes new ones.
+	// byRealm maps a realm's name to its webhooks. The functions returned by Exporter keep these slices, so Apply replaces
+	// them instead of modifying them.
 	byRealm map[string][]*webhook
 	closed  bool
 }
 
-// NewWebhooks returns an empty set whose queues take a part of memory.
+// NewWebhooks returns a Webhooks without any webhook. Queued events are charged to the budget memory.
 func NewWebhooks(client *Client, memory *budget.Budget, log *slog.Logger) *Webhooks {
 	return &Webhooks{client: client, memory: memory, log: log, all: map[webhookKey]*webhook{}}
 }
 
-// Apply makes the webhooks those of a plan. One that keeps its name keeps its queue. Each gets an equal
-// share of the memory, so that a receiver that is down costs the others no event.
+// Apply adds, updates and removes webhooks to match p. A webhook that keeps its name keeps its queue. Each webhook gets an
+// equal share of the memory, so that one unavailable receiver cannot make the others lose events.
 func (ws *Webhooks) Apply(p *Plan) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -103,16 +104,17 @@ func (ws *Webhooks) Close() {
 	clear(ws.byRealm)
 }
 
-// WebhookStats are the totals of a webhook on this replica.
+// WebhookStats holds the counters of one webhook at this router.
 type WebhookStats struct {
 	Realm, Name string
 	// Queued is the number of events that wait or are being sent.
 	Queued int64
-	// Events are counted by outcome, and Requests by result.
+	// Events maps each outcome, such as "delivered", to its number of events. Requests maps each result, such as "2xx", to
+	// its number of HTTP requests.
 	Events, Requests map[string]uint64
 }
 
-// Stats returns the totals for metrics.
+// Stats returns the counters of each webhook, for metrics.
 func (ws *Webhooks) Stats() (all []WebhookStats) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

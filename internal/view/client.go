@@ -15,18 +15,18 @@ import (
 const (
 	// Silence is how long a stream may be without data. A router sends an empty line every 5 s.
 	Silence = 12 * time.Second
-	// maxAnswer bounds what is read of one answer. A router before 0.6.0 lists all procedures in one.
+	// maxResponseBytes limits the size of a response. It is large because routers before 0.6.0 list all procedures in one.
 	maxAnswer = 256 << 20
-	// maxRefusal bounds what is read of the text of an error.
+	// maxErrorBytes limits how much of an error response's body is read.
 	maxRefusal = 1000
 )
 
 var errSilent = fmt.Errorf("no data from the router for %.0f s", Silence.Seconds())
 
-// Port requests a path with its query from the administration port of one router.
+// Port sends a GET request to one router's admin port. path may include a query.
 type Port func(ctx context.Context, path string) (*http.Response, error)
 
-// PortAt returns the port whose paths follow a base URL. An empty token sends none.
+// PortAt returns a Port that appends paths to the URL base. It sends token as a bearer token, unless token is empty.
 func PortAt(client *http.Client, base, token string) Port {
 	token = strings.TrimSpace(token) // as routers do with their token file
 	return func(ctx context.Context, path string) (*http.Response, error) {
@@ -45,7 +45,7 @@ func PortAt(client *http.Client, base, token string) Port {
 	}
 }
 
-// StatusError is an answer of a router that is not OK.
+// StatusError is a router's response with an HTTP status other than 200.
 type StatusError struct {
 	Path string
 	Code int
@@ -57,14 +57,14 @@ func (e *StatusError) Error() string {
 	return strings.TrimSuffix(fmt.Sprintf("%s returned %d %s: %s", e.Path, e.Code, http.StatusText(e.Code), e.Text), ": ")
 }
 
-// HasStatus reports whether an error is the answer of a router with an HTTP status. A router of an earlier release
-// answers a path that it does not serve with http.StatusNotFound.
+// HasStatus reports whether err is a StatusError with the given code. Older routers answer unsupported paths with
+// http.StatusNotFound.
 func HasStatus(err error, code int) bool {
 	refused, ok := errors.AsType[*StatusError](err)
 	return ok && refused.Code == code
 }
 
-// open requests a path, and returns the body of an answer that is OK.
+// open requests path and returns the response body. It returns a StatusError unless the status is 200.
 func (port Port) open(ctx context.Context, path string) (io.ReadCloser, error) {
 	response, err := port(ctx, path)
 	if err != nil {
@@ -96,7 +96,8 @@ func (port Port) Read(ctx context.Context, path string, out any) error {
 	return nil
 }
 
-// Follow passes each line of a stream to take, until the stream ends or is silent. It always returns an error.
+// Follow decodes each JSON line of the stream at path and passes it to handle, until the stream ends or has been idle for
+// StreamIdleTimeout. It always returns an error.
 func Follow[Line any](ctx context.Context, port Port, path string, take func(*Line)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -122,7 +123,7 @@ func Follow[Line any](ctx context.Context, port Port, path string, take func(*Li
 	}
 }
 
-// watchedReader resets a watchdog at each input, which includes empty lines.
+// watchedReader resets the timer watchdog whenever it reads data, including the empty keep-alive lines.
 type watchedReader struct {
 	body     io.Reader
 	watchdog *time.Timer
@@ -141,7 +142,7 @@ func withoutQuery(path string) string {
 	return path
 }
 
-// causeOf returns what has ended a request, without its URL.
+// causeOf returns the reason why a request failed: the context's cause if it is done, or else err without the request's URL.
 func causeOf(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		return cause

@@ -23,7 +23,8 @@ import (
 // first Dial.
 type Dialer struct {
 	Config Config
-	// TLS is for wss, tcps and rss. Nil verifies the server with the system's certificates.
+	// TLS is the configuration for the schemes wss, tcps and rss. If it is nil, the server is verified with the system's
+	// root certificates.
 	TLS *tls.Config
 	// NetDial connects to a network address. Nil uses net.Dialer.
 	NetDial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -31,7 +32,7 @@ type Dialer struct {
 	Header http.Header
 	// Batched requests only the batched subprotocols of WebSocket servers.
 	Batched bool
-	// Stats has the totals of all connections of this Dialer.
+	// Stats holds the counters of all connections of this Dialer.
 	Stats Stats
 
 	start   sync.Once
@@ -150,7 +151,7 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 	return p, nil
 }
 
-// header returns Header with the User-Agent of Go's own client, unless it has one.
+// header returns d.Header. If that has no User-Agent, it returns a copy with the User-Agent of Go's HTTP client.
 func (d *Dialer) header() http.Header {
 	if d.Header.Get("User-Agent") != "" {
 		return d.Header

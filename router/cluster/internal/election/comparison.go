@@ -13,16 +13,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Instances are compared by their required procedures, for two questions.
+// This file compares the instances of a service by the required procedures that they have registered. The comparison decides
+// which standby becomes active when there is no holder, and whether a standby replaces a healthy holder.
 //
-// Who fills a vacancy? Each router marks its own candidates as incomplete if another one has more of what the manifest lists,
-// or else more of what the latest holder has served. All routers order the candidates by these marks. Beside the holder, all
-// standbys can be incomplete, so the router that names a successor also compares their procedures.
+// For the choice among standbys, each router marks a local candidate as incomplete if another candidate has registered more
+// of the procedures that the manifest lists or, in a tie, more of the latest holder's procedures. All routers order the
+// candidates by this flag. Compared with the holder, all standbys can be incomplete, so the router that names a successor
+// also compares their procedures directly.
 //
-// Who replaces a healthy holder? Only a challenger: a standby that has all procedures of the holder, and more. A holder that
-// has never been complete also yields to a standby that restores what is listed or lost, whatever else the holder has.
+// A healthy holder is replaced only by a challenger: a standby that has registered all of the holder's procedures, and more.
+// A holder that has never been complete also yields to a standby that adds procedures which the manifest lists or an earlier
+// holder served, even if the standby lacks other procedures of the holder.
 //
-// In a pool the share of the calls comes first, so only the instances with the highest rank count for these questions.
+// In a pool, an instance's share of the traffic matters more than its procedures. So only the instances with the highest
+// rank can make another instance incomplete or challenge it.
 
 // compareDelay is the time from a change of a service's records to the comparison of its instances, unless the service has
 // no holder.
@@ -30,25 +34,28 @@ const compareDelay = 100 * time.Millisecond
 
 // comparison is the result of the last comparison of the instances of a service.
 type comparison struct {
-	// best has, for each degree of health, the best coverage of an eligible candidate that is at least as healthy.
+	// best holds, for each health level, the best procedure counts among the eligible candidates that are at least that
+	// healthy.
 	best [succession.Lost + 1]coverage
-	// challengers are those of the holder with the session challenged.
+	// challengers holds the standbys that have a better set of procedures than the holder. challenged is that holder's
+	// session.
 	challengers map[wamp.ID]challenge
 	challenged  wamp.ID
 	// compareAt is when the next comparison is due, or zero.
 	compareAt time.Time
 }
 
-// coverage counts the required procedures of an instance that the manifest lists, and that the latest holder has served.
+// coverage counts an instance's required procedures: listed is how many of them the manifest lists, and served is how many
+// of them the latest holder has served.
 type coverage struct{ listed, served int }
 
 func (a coverage) less(b coverage) bool {
 	return cmp.Or(cmp.Compare(a.listed, b.listed), cmp.Compare(a.served, b.served)) < 0
 }
 
-// challenge is the claim of a healthy standby to have better procedures than the holder.
+// challenge holds the timing for a healthy standby that is to replace the holder because it has a better set of procedures.
 type challenge struct {
-	// since is when the standby became a challenger, and dueAt from when on it replaces the holder.
+	// since is when the standby was first found to have better procedures, and dueAt is when it may replace the holder.
 	since, dueAt time.Time
 }
 
@@ -59,7 +66,8 @@ func (m *Machine) scheduleComparison(el *election) {
 	}
 }
 
-// compare compares the instances of a service, if that is due.
+// compare recomputes which instances of a service lack procedures or permissions, and which should replace the holder. It
+// does nothing unless a comparison is due.
 func (m *Machine) compare(el *election, list *registry.CalleeList) {
 	holder := list.Holder()
 	if el.compareAt.IsZero() || (m.now.Before(el.compareAt) && holder != nil) {
@@ -85,7 +93,8 @@ func (m *Machine) compare(el *election, list *registry.CalleeList) {
 	m.comparePermissions(el)
 }
 
-// leastRank returns the rank that a candidate needs for its procedures to count against others.
+// leastRank returns the minimum rank of the candidates whose procedures others are compared with. In a pool, that is the
+// highest rank of a healthy candidate.
 func (m *Machine) leastRank(el *election, list *registry.CalleeList) (rank int) {
 	if !m.isPool(el.key) {
 		return math.MinInt // a rank can be negative; see demoteIfFailing
@@ -116,16 +125,16 @@ func (m *Machine) bestCoverage(el *election, list *registry.CalleeList, leastRan
 	return best
 }
 
-// isRestartOfFailedRelease reports whether a candidate has started since a holder of its release failed. It may do so while
-// the lease of that holder runs out, and must not win the vacancy by its procedures each time.
+// isRestartOfFailedRelease reports whether e has recently registered after a holder of the same application release failed.
+// A crashing instance can restart before its old lease expires, and must not win each time because it has more procedures.
 func (m *Machine) isRestartOfFailedRelease(el *election, e *registry.Entry) bool {
 	t := &el.history.trial
 	r := m.rosters[el.key][e.Session]
 	return t.hasFailed(m.now) && r.has(t.procedure) && !r.registeredAt.Before(t.failedAt) && m.now.Sub(r.registeredAt) < t.settleTime()
 }
 
-// coverageOf returns the coverage of a candidate. Other routers know only how many procedures it is refused, so these
-// count as procedures of the holder.
+// coverageOf counts e's required procedures. Registrations that were refused under the policy single count both as listed
+// and as served, because other routers know only their number.
 func (m *Machine) coverageOf(el *election, e *registry.Entry) coverage {
 	r := m.rosters[el.key][e.Session]
 	s := m.declared[el.key]
@@ -139,7 +148,8 @@ func (m *Machine) coverageOf(el *election, e *registry.Entry) coverage {
 	}
 }
 
-// isIncomplete reports whether another candidate, which is at least as healthy, has a better coverage.
+// isIncomplete reports whether another candidate, at least as healthy as e, has registered more of the service's expected
+// procedures.
 func (m *Machine) isIncomplete(el *election, e *registry.Entry) bool {
 	health, _ := e.Handicap()
 	return el.key.IsService() && m.coverageOf(el, e).less(el.best[health])
@@ -175,13 +185,14 @@ func (m *Machine) findChallengers(el *election, list *registry.CalleeList, holde
 	return found
 }
 
-// needs are the required procedures that a holder should have. Both lists are empty if it has them all.
+// expectedProcedures lists the required procedures that a holder should serve. Both lists are empty if it serves them all.
 type needs struct {
-	// listed are named by the manifest. earlier were served by earlier holders.
+	// listed holds the procedures that the manifest names, and earlier the procedures that earlier holders served.
 	listed, earlier []Key
 }
 
-// neededBy returns the needs of the holder with a roster, and notes in the history if it has met them.
+// expectedOf returns the procedures that the holder should serve. If it serves them all, expectedOf returns empty lists and
+// marks the holder as complete in the service's history.
 func (m *Machine) neededBy(el *election, holder *roster) (n needs) {
 	h := &el.history
 	isRequired := func(procedure Key) bool {
@@ -202,7 +213,7 @@ func (m *Machine) neededBy(el *election, holder *roster) (n needs) {
 	return needs{}
 }
 
-// challengeOf reports whether a standby challenges the holder, and returns from when on it replaces that holder.
+// challengeOf reports whether standby has a better set of procedures than holder, and returns when it may replace holder.
 func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, needed needs, since time.Time) (dueAt time.Time, challenges bool) {
 	own := m.rosters[el.key][holder.Session]
 	other := m.rosters[el.key][standby.Session]
@@ -210,13 +221,15 @@ func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, nee
 	hasMore := m.sizeOf(el.key, standby) > m.sizeOf(el.key, holder) && len(lackedBy(own, other)) <= refused
 	listed := succession.Differ(needed.listed, own.serves, other.serves)
 	earlier := succession.Differ(needed.earlier, own.serves, other.serves)
-	// An order has given up what its successor lacks, though the standbys of that time had it.
+	// A switchover or drain deliberately gave up the procedures that the new holder lacks. So they are no advantage for a
+	// standby that was already registered then.
 	if cause := holder.Standing().Cause; cause == standing.Switchover || cause == standing.InstanceDrained {
 		if standby.Place() <= holder.Standing().Horizon {
 			earlier.Gained = 0
 		}
 	}
-	// With the policy single, either instance may be refused what the other one has.
+	// With the policy single, each instance may lack procedures only because the other has registered them, so allow for
+	// refused registrations.
 	gains := func(d succession.Difference) bool { return d.Gained > holder.Standing().Refused && d.Lost <= refused }
 	restores := gains(listed) || (listed.Lost <= refused && gains(earlier))
 	t := &el.history.trial
@@ -227,19 +240,21 @@ func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, nee
 		return since.Add(t.settleTime()), true
 	case !restores:
 		return since.Add(settleTime), true
-	case !hasMore: // it may yet register what the holder has
+	case !hasMore: // give the standby time to register the holder's other procedures
 		return other.grewAt.Add(registerPause), true
 	}
 	return since, true
 }
 
-// challenges reports whether a standby has better procedures than a holder, and returns from when on it replaces that holder.
+// challenges reports whether the last comparison found that standby has a better set of procedures than holder, and returns
+// when it may replace holder.
 func (el *election) challenges(standby, holder wamp.ID) (dueAt time.Time, challenges bool) {
 	c, found := el.challengers[standby]
 	return c.dueAt, found && el.challenged == holder
 }
 
-// supersedes reports whether a standby replaces a holder now for its procedures. It wakes the holder if that is due later.
+// supersedes reports whether standby should replace the holder c now, because it has a better set of procedures. If that is
+// due later, it sets a timer for c.
 func (m *Machine) supersedes(c *candidate, standby *registry.Entry) bool {
 	dueAt, challenges := c.election.challenges(standby.Session, c.entry.Session)
 	if !challenges {

@@ -11,36 +11,37 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An instance that returns in another session keeps its place. If its router sends it away, its record stays for
-// returnWithin, and the calls of a holder wait. If its router is lost or returnWithin is over, a standby takes over, and
-// each router only remembers the place.
+// An instance that reconnects keeps its position in the order of succession. If its router sends it away, its record stays
+// for returnWithin, and calls wait if it is the holder. If its router is lost or returnWithin is over, a standby takes over,
+// and each router only remembers the position.
 
 const (
-	// placeMemory is how long a place is remembered.
+	// positionMemory is how long a disconnected instance's position in the order of succession is remembered.
 	placeMemory = time.Minute
-	// maxPlaces bounds the places that are remembered for one election.
+	// maxPositions limits how many positions of disconnected instances one election remembers.
 	maxPlaces = 256
 )
 
-// name is the part of a seat that identifies the instance.
+// instanceInfo identifies the instance behind a local candidate, and tracks its health and reconnection.
 type name struct {
 	instance, authID, principal string
 	identity                    uint64
-	// nameTaken reports that another principal had the preferred name first. It stays set when that principal fails,
-	// so that an impostor gains no preference by the failure. It ends only with the seat.
+	// nameTaken is true if another principal used this preferred instance name first. It stays set when that principal's
+	// instance fails, so that an impostor gains no preference by the failure. It lasts as long as the candidate.
 	nameTaken    bool
 	healthySince time.Time
-	// closedAt is when the session of a record that is away ended.
+	// closedAt is when the session ended after its router had sent it away. returnWithin counts from then.
 	closedAt time.Time
-	// returnVersion is the version of this router's list that has the place of an instance that has returned.
+	// returnVersion is the first version of this router's list in which the reconnected instance has its old position.
 	returnVersion uint64
 }
 
-// RememberedPlace is the place of an instance that has no record.
+// RememberedPosition is a disconnected instance's position (Place) in the order of succession. The instance regains it if it
+// reconnects in time.
 type RememberedPlace struct {
 	Instance, Principal string
 	Identity, Place     uint64
-	// Remaining is set in messages, and until at a router.
+	// Remaining is the time until the entry expires, which messages carry. until is the expiry on the local clock.
 	Remaining time.Duration
 	until     time.Time
 }
@@ -77,7 +78,7 @@ func (m *Machine) rememberPlace(el *election, p RememberedPlace) {
 	}
 }
 
-// wakeNamesakes marks the candidates of this router that have the instance name of a changed record.
+// wakeNamesakes marks the local candidates with the same instance name as the changed record e for evaluation.
 func (m *Machine) wakeNamesakes(el *election, list *registry.CalleeList, e *registry.Entry) {
 	if e.Standing().Instance == "" {
 		return
@@ -93,7 +94,8 @@ func isOlder(a, b *registry.Entry) bool {
 	return cmp.Or(cmp.Compare(a.Place(), b.Place()), cmp.Compare(a.Stamp, b.Stamp)) < 0
 }
 
-// deriveName sets the identity of a candidate. A name belongs to the oldest reachable candidate that has it.
+// deriveName sets the instance name and identity in c.next. If an older, reachable candidate has the same name and
+// principal, c gets no identity.
 func (m *Machine) deriveName(c *candidate) {
 	if c.identity == 0 {
 		return
@@ -124,8 +126,8 @@ func (m *Machine) deriveName(c *candidate) {
 	}
 }
 
-// inheritPlace gives a candidate the place of its instance. A record that is away stays until all routers have the new
-// one, or calls would go elsewhere in between.
+// inheritPosition gives a reconnected instance its former position in the order of succession. It sets Returning until all
+// routers have the new record. The old record stays until then, or calls would go to another instance in between.
 func (m *Machine) inheritPlace(c *candidate) {
 	s := &c.next
 	if s.Identity == 0 {
@@ -153,7 +155,7 @@ func (m *Machine) inheritPlace(c *candidate) {
 	}
 }
 
-// heir returns the new record of an instance that is away, or nil.
+// returningEntry returns the record with which c's instance has registered again after it was sent away, or nil.
 func heir(c *candidate) *registry.Entry {
 	var best *registry.Entry
 	for _, e := range c.list.Named(c.next.Instance) {
@@ -164,19 +166,20 @@ func heir(c *candidate) *registry.Entry {
 	return best
 }
 
-// hasReturned reports whether an instance that is away has registered again. The holder of a service has returned when it
-// has all its procedures.
+// hasReturned reports whether c's instance has registered again after it was sent away. The holder of a service must have
+// registered all its required procedures again.
 func (m *Machine) hasReturned(c *candidate) bool {
 	e := heir(c)
 	return e != nil && (!c.phase.holds() || len(m.missing(c, e)) == 0)
 }
 
-// awaitsReturn reports whether a record is away and has to stay, because its instance may still return.
+// awaitsReturn reports whether c's record must stay listed, because its instance was sent away and may still reconnect.
 func (m *Machine) awaitsReturn(c *candidate) bool {
 	if !c.next.Away {
 		return false
 	}
-	if c.next.Service != "" { // it stays as long as its candidacy, whose removal wakes it
+	// The registration stays as long as the session's record in the service's election; see wakeAwayRecords.
+	if c.next.Service != "" {
 		return m.list(serviceKey(c.key, c.next.Service)).FindSession(m.self, c.entry.Session) != nil
 	}
 	if m.sessionOpen(c.entry.Session) {
@@ -191,7 +194,8 @@ func (m *Machine) awaitsReturn(c *candidate) bool {
 	return !m.hasReturned(c) && m.now.Before(deadline)
 }
 
-// wakeAwayRecords derives the records that have stayed for a candidacy, when that is removed.
+// wakeAwayRecords is called when a session's record is removed from a service's election. It queues the session's ended
+// registrations, which were kept for its return, so that they are removed too.
 func (m *Machine) wakeAwayRecords(service Key, candidacy *registry.Entry) {
 	r := m.rosters[service][candidacy.Session]
 	if r == nil || r.registered == len(r.procedures) {
@@ -202,7 +206,7 @@ func (m *Machine) wakeAwayRecords(service Key, candidacy *registry.Entry) {
 	}
 }
 
-// placesOf returns the places that an election remembers, for another router.
+// positionsOf returns the unexpired positions of el's disconnected instances, in the form that is sent to another router.
 func (m *Machine) placesOf(el *election) (places []RememberedPlace) {
 	for _, identity := range slices.Sorted(maps.Keys(el.places)) {
 		p := el.places[identity]

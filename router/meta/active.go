@@ -22,7 +22,7 @@ const (
 	maxCalleeName        = 1024
 )
 
-// failoverRealm is a Realm with active callees.
+// failoverRealm is implemented by a Realm that can report a procedure's active callee, and switch over to another callee.
 type failoverRealm interface {
 	Activation(registration wamp.ID) (cluster.ProcedureInfo, control.Activation, bool)
 	Switchover(s control.Switchover, done func(control.Switched))
@@ -45,8 +45,8 @@ func activeDetails(id wamp.ID, uri string, match cluster.Match, a *control.Activ
 	return d
 }
 
-// registrationOrURI returns the registration that the first argument names by its id or its URI, and that name. In its
-// place, the argument service may name a service.
+// registrationOrURI returns this router's id for the registration that a call selects, and a description of it for error
+// messages. The call selects it by the keyword argument "service", or else by an id or URI in the first argument.
 func (m *Meta) registrationOrURI(a *arguments) (wamp.ID, string, error) {
 	service, given, err := a.str(named, "service", false)
 	if err != nil {
@@ -64,7 +64,7 @@ func (m *Meta) registrationOrURI(a *arguments) (wamp.ID, string, error) {
 	return m.procedureID(a.caller.Realm, match, uri), uri, err
 }
 
-// procedureName returns the URI in the first argument, and the argument match.
+// procedureName returns the match policy in the keyword argument "match", and the URI in the first argument.
 func (a *arguments) procedureName() (cluster.Match, string, error) {
 	name, _, err := a.str(named, "match", false)
 	if err != nil {
@@ -78,7 +78,8 @@ func (a *arguments) procedureName() (cluster.Match, string, error) {
 	return match, uri, err
 }
 
-// activation returns the procedure in the first argument and its active callee.
+// activation returns the procedure or service that a call selects, and its active callee. It fails for the policies
+// roundrobin and random, which have no single active callee.
 func (m *Meta) activation(a *arguments) (p cluster.ProcedureInfo, active control.Activation, err error) {
 	id, name, err := m.registrationOrURI(a)
 	if err != nil {
@@ -103,14 +104,16 @@ func (m *Meta) getActive(a *arguments) (result, error) {
 	return single(m.withService(details, p.Match, p.URI)), err
 }
 
-// Start begins a call of a procedure that waits for other calls to end, and reports false for all others. The
-// caller's connection must be read meanwhile, since these calls may be its own. done is called once.
+// Start begins a call of a meta procedure that may have to wait, such as a switchover, and passes the answer to done once.
+// It returns false for all other procedures, which Call answers. The caller's connection must be read meanwhile, because a
+// switchover may wait for the caller's own open calls.
 func (m *Meta) Start(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) bool {
 	_, started := m.StartCancelable(caller, procedure, p, done)
 	return started
 }
 
-// startSwitchover begins a call of wamp.registration.switchover. It returns a function that cancels it, or nil.
+// startSwitchover begins a call of wamp.registration.switchover. It returns a function that cancels the switchover, or nil
+// if it cannot be canceled.
 func (m *Meta) startSwitchover(realm failoverRealm, a *arguments, done func(wamp.Payload, error)) (cancel func()) {
 	m.realm.Refresh(a.caller.Context())
 	request, err := m.parseSwitchover(a)
@@ -136,7 +139,8 @@ func (m *Meta) startSwitchover(realm failoverRealm, a *arguments, done func(wamp
 }
 
 func (m *Meta) parseSwitchover(a *arguments) (s control.Switchover, err error) {
-	for name := range a.dict.All() { // a mistyped "to" would choose some standby
+	// Reject unknown keywords: if a mistyped "to" were ignored, the router would choose the standby itself.
+	for name := range a.dict.All() {
 		if !slices.Contains([]string{"registration", "registration_id", "match", "service", "to", "timeout", "force"}, name) {
 			return s, a.invalid(fmt.Sprintf("%.40q", name), "is unknown: use match, service, to, timeout or force")
 		}

@@ -9,14 +9,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// addressingRealm is a Realm whose callees can be addressed.
+// addressingRealm is implemented by a Realm in which a caller can direct a call to a specific callee of a procedure.
 type addressingRealm interface {
 	Addressees(uri string) ([]addressed.Callee, error)
 }
 
 var _ addressingRealm = (*cluster.Realm)(nil)
 
-// findCallees is addressed.FindProcedure.
+// findCallees implements addressed.FindProcedure, which lists the callees to which a call of a procedure can be directed.
+// The caller needs permission to call that procedure.
 func (m *Meta) findCallees(a *arguments) (result, error) {
 	realm, ok := m.realm.(addressingRealm)
 	if !ok {
@@ -43,7 +44,8 @@ func (m *Meta) findCallees(a *arguments) (result, error) {
 
 // parseFind returns the arguments of addressed.FindProcedure. instance is empty if it is not given.
 func parseFind(a *arguments) (uri, instance string, err error) {
-	for name := range a.dict.All() { // a mistyped "instance" would list all callees
+	// Reject unknown keywords: if a mistyped "instance" were ignored, the answer would list all callees.
+	for name := range a.dict.All() {
 		if name != addressed.ProcedureKey && name != addressed.InstanceKey {
 			return "", "", a.invalid(fmt.Sprintf("%.40q", name), "is unknown: use procedure or instance")
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// arguments are those of one call. Each can be positional or a keyword argument; null counts as not
-// given. Errors name the argument and the expected value.
+// arguments parses the arguments of one call of a meta procedure. Each can be passed by position or by keyword, and null is
+// treated as omitted. Errors name the argument and the expected value.
 type arguments struct {
 	caller    *session.Session
 	procedure string
@@ -19,10 +19,10 @@ type arguments struct {
 	dict      wamp.Dict
 }
 
-// places is the largest number of positional arguments of a procedure.
+// maxPositional is the largest number of positional arguments that any meta procedure accepts.
 const places = 5
 
-// named is the position of an argument that can only be a keyword argument.
+// keywordOnly is passed as the position of an argument that can only be a keyword argument.
 const named = -1
 
 func newArguments(caller *session.Session, procedure string, p wamp.Payload) *arguments {
@@ -57,8 +57,8 @@ func (a *arguments) missing(place int, name, what string) error {
 	return a.invalid(name, "is missing: give %s in place %d, or by that name", what, place+1)
 }
 
-// id returns an id, or zero when an optional one is not given. Callers may also use its name in
-// Crossbar.io, which ends in _id.
+// id parses an argument as a WAMP id. It returns 0 if an optional argument is omitted. It also accepts the keywords that
+// Crossbar.io uses: name with the suffix "_id", and the aliases in crossbar.
 func (a *arguments) id(place int, name string, required bool, crossbar ...string) (wamp.ID, error) {
 	v, ok := a.get(place, name)
 	for _, other := range append(crossbar, name+"_id") {
@@ -79,7 +79,7 @@ func (a *arguments) id(place int, name string, required bool, crossbar ...string
 	return wamp.ID(id), nil
 }
 
-// str returns a string; ok reports whether it was given.
+// str parses an argument as a string. ok is false if the argument is omitted or invalid.
 func (a *arguments) str(place int, name string, required bool) (s string, ok bool, err error) {
 	v, ok := a.get(place, name)
 	if !ok {
@@ -94,8 +94,8 @@ func (a *arguments) str(place int, name string, required bool) (s string, ok boo
 	return s, true, nil
 }
 
-// uri returns the URI of a topic or procedure, which is always the first argument. Crossbar.io looks up
-// any text.
+// uri parses the first argument as the URI of a topic or procedure. In Crossbar.io mode only the length is checked, because
+// Crossbar.io accepts any string in a lookup.
 func (a *arguments) uri(name string, match wamp.Match) (string, error) {
 	uri, _, err := a.str(0, name, true)
 	if err != nil || a.caller.Crossbar() && a.caller.URIFits(uri) == nil {
@@ -115,7 +115,8 @@ func (a *arguments) invalidURI(name string, err error) error {
 	return &cluster.Error{URI: wamp.ErrInvalidURI, Message: fmt.Sprintf("%s: argument %s: %v", a.procedure, name, err)}
 }
 
-// reason returns why a registration or subscription is revoked: a URI or a sentence.
+// reason parses the optional argument "reason" of a call that revokes a registration or subscription. It may be a URI or
+// free text.
 func (a *arguments) reason(place int) (string, error) {
 	reason, _, err := a.str(place, "reason", false)
 	if err != nil {
@@ -127,7 +128,7 @@ func (a *arguments) reason(place int) (string, error) {
 	return reason, nil
 }
 
-// strings returns a list of strings; ok reports whether it was given.
+// strings parses an argument as a list of strings. ok is false if the argument is omitted or invalid.
 func (a *arguments) strings(place int, name string) (all []string, ok bool, err error) {
 	v, ok := a.get(place, name)
 	if !ok {
@@ -147,7 +148,7 @@ func (a *arguments) strings(place int, name string) (all []string, ok bool, err 
 	return all, true, nil
 }
 
-// options returns a dictionary, or an empty one when it is not given.
+// options parses an argument as a dictionary. It returns an empty dictionary if the argument is omitted.
 func (a *arguments) options(place int, name string) (wamp.Dict, error) {
 	v, ok := a.get(place, name)
 	if !ok {
@@ -160,7 +161,7 @@ func (a *arguments) options(place int, name string) (wamp.Dict, error) {
 	return d, nil
 }
 
-// match returns options.match of the lookup procedures.
+// match returns the match policy in the "options" argument of a lookup procedure. The default is wamp.Exact.
 func (a *arguments) match(place int) (wamp.Match, error) {
 	options, err := a.options(place, "options")
 	if err != nil {
@@ -193,7 +194,7 @@ func (a *arguments) boolean(name string) (bool, error) {
 	return b, nil
 }
 
-// count returns a positive integer, or 0 when it is not given.
+// count parses an argument as a positive integer. It returns 0 if the argument is omitted.
 func (a *arguments) count(place int, name string) (int, error) {
 	v, ok := a.get(place, name)
 	if !ok {
@@ -206,7 +207,7 @@ func (a *arguments) count(place int, name string) (int, error) {
 	return int(n), nil
 }
 
-// time returns a time in the format of RFC 3339, or the zero time when it is not given.
+// time parses an argument as an RFC 3339 timestamp. It returns the zero time if the argument is omitted.
 func (a *arguments) time(place int, name string) (time.Time, error) {
 	s, ok, err := a.str(place, name, false)
 	if err != nil || !ok {
@@ -219,5 +220,5 @@ func (a *arguments) time(place int, name string) (time.Time, error) {
 	return t, nil
 }
 
-// moment returns a time in the format of the meta API (ISO 8601 and RFC 3339), in UTC.
+// formatTime formats t as a timestamp of the meta API (ISO 8601 and RFC 3339), in UTC.
 func moment(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000000Z07:00") }

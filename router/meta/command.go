@@ -4,7 +4,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Commands for a session on another replica.
+// These are the values of command.Do: the actions that a router can be asked to perform on one of its sessions.
 const (
 	doKill        = "kill"
 	doMove        = "move"
@@ -12,18 +12,19 @@ const (
 	doUnsubscribe = "unsubscribe"
 )
 
-// command is a request to the replica of a session. It is encoded as one CBOR dictionary, so that
-// replicas of different versions are compatible.
+// command asks the router that a session is connected to for an action on that session. It is encoded as one CBOR
+// dictionary, so that routers of different versions are compatible.
 type command struct {
 	Do      string
 	Reason  string
 	Message string
-	// Match and URI name the registration or subscription.
+	// Match and URI identify the registration or subscription to revoke.
 	Match wamp.Match
 	URI   string
 }
 
-// encode returns the command as a message. Earlier releases read Match and URI only if "named" is true.
+// encode returns the command as a CBOR dictionary. It sets the key "named", without which routers of earlier releases ignore
+// Match and URI.
 func (o *command) encode() []byte {
 	return wamp.MustDict(wamp.CBOR, map[string]any{
 		"do": o.Do, "reason": o.Reason, "message": o.Message,
@@ -50,8 +51,8 @@ func (m *Meta) Revoke(session, registration wamp.ID, reason string) {
 	}
 }
 
-// Message executes a command that a replica sent with Realm.SendToSession. It does nothing when the session
-// has ended.
+// Message executes a command that a router sent to session id with Realm.SendToSession. It does nothing if the session has
+// ended.
 func (m *Meta) Message(id wamp.ID, message []byte) {
 	s, callee, subscriber, ok := m.connected.Session(id)
 	if !ok {

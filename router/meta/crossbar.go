@@ -8,17 +8,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// crossbarHistory is the default number of events in an answer of Crossbar.io.
+// crossbarHistoryLimit is the number of events that get_events returns in Crossbar.io mode if the call sets no limit.
 const crossbarHistory = 10
 
-// Errors of Crossbar.io.
+// These error URIs are used only in Crossbar.io mode.
 const (
 	errHistoryUnavailable = "wamp.error.history_unavailable"
 	errTestament          = "wamp.error.testament_error"
 )
 
-// MaxAuthExtra is the maximum size in bytes of an authextra that other sessions can read: every
-// replica stores it.
+// MaxAuthExtra is the maximum size in bytes of an authextra that the meta API discloses to other sessions. The size is
+// limited because every router stores a copy.
 const MaxAuthExtra = 4 << 10
 
 // crossbarExtra returns WELCOME.Details.authextra for wamp.session.get and on_join. It is empty when
@@ -28,7 +28,7 @@ func crossbarExtra(s *session.Session) map[string]any {
 	if len(extra) == 0 || !s.Identity.ExtraIsPublic() || len(wamp.MustDict(wamp.CBOR, extra).Raw) > MaxAuthExtra {
 		return map[string]any{}
 	}
-	// As an argument of on_join, it is one level deeper than in HELLO, and may exceed wamp.MaxDepth.
+	// In an on_join event, authextra is nested one level deeper than in HELLO, so it may exceed wamp.MaxDepth.
 	if _, err := wamp.NewPayload(wamp.CBOR, []any{map[string]any{"authextra": extra}}, nil); err != nil {
 		return map[string]any{}
 	}
@@ -69,7 +69,7 @@ func crossbarEvent(e *cluster.Event, realm string) map[string]any {
 	args := wamp.Value{Format: p.Format, Raw: p.Args}
 	if _, isList := args.Elements(); isList {
 		said["args"] = args
-	} else if p.Args != nil { // encrypted
+	} else if p.Args != nil { // an encrypted payload is not a list
 		said["payload"] = args
 		for _, key := range []string{"enc_algo", "enc_key", "enc_serializer"} {
 			said[key] = detail(key)
@@ -81,8 +81,8 @@ func crossbarEvent(e *cluster.Event, realm string) map[string]any {
 	return said
 }
 
-// crossbarSession returns the session whose registrations or subscriptions are to be listed, an
-// option of Crossbar.io; zero lists all.
+// crossbarSession parses the optional argument "session", with which Crossbar.io restricts a list of registrations or
+// subscriptions to one session. It returns 0 if the list is not restricted.
 func (m *Meta) crossbarSession(a *arguments) (wamp.ID, error) {
 	if !m.crossbar() {
 		return 0, nil
@@ -97,8 +97,8 @@ func (m *Meta) crossbarSession(a *arguments) (wamp.ID, error) {
 	return id, nil
 }
 
-// notAMember returns the error URI for a session that is not on a registration or subscription. Crossbar.io has
-// another one if the session exists.
+// notAttachedErrorURI returns the error URI for an attempt to remove session id from a registration or subscription that it
+// does not hold. That is crossbarURI in Crossbar.io mode if the session exists, and otherwise wamp.ErrNoSuchSession.
 func (m *Meta) notAMember(id wamp.ID, ofCrossbar string) string {
 	if _, exists := m.realm.Session(id); exists && m.crossbar() {
 		return ofCrossbar

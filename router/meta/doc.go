@@ -4,10 +4,10 @@
 //
 // This package is not a public API. Its released names keep working.
 //
-// Procedures are answered from this replica's copy of the cluster's state, so every replica gives the
-// same answer. The replica of a session executes the commands for it. Each replica publishes changes to
-// its own subscribers, so that each subscriber gets every change once and in order.
+// Procedures are answered from this router's copy of the cluster's state, so every router returns the same answer. A command
+// that affects a session, such as a kill, is executed by the router that the session is connected to. Each router publishes
+// changes to its own subscribers, so that each subscriber gets every change once and in order.
 //
-// Before it answers, a replica has the others confirm that what their clients were told has arrived
-// (control/refresh.go).
+// Before a router answers, it checks with the other routers that it has received every change that they have confirmed to
+// their clients (control/refresh.go).
 package meta

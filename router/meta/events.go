@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// topics are the topics of the meta events.
+// topics maps each kind of meta event to the topic on which it is published.
 var topics = map[cluster.MetaKind]string{
 	cluster.SessionJoined:            "wamp.session.on_join",
 	cluster.SessionLeft:              "wamp.session.on_leave",
@@ -23,7 +23,8 @@ var topics = map[cluster.MetaKind]string{
 	cluster.SubscriptionDeleted:      "wamp.subscription.on_delete",
 }
 
-// NeedsMetaEvents reports whether Event must be called for the changes of a kind. Most changes of a fleet have no subscriber.
+// NeedsMetaEvents reports whether Event must be called for changes of this kind. It saves work in a realm with many clients,
+// where most meta events have no subscriber.
 func (m *Meta) NeedsMetaEvents(kind cluster.MetaKind) bool {
 	return kind == cluster.TestamentDue || kind == control.RegistrationActive || m.broker.HasSubscribers(topics[kind])
 }
@@ -47,7 +48,8 @@ func (m *Meta) Event(e *cluster.MetaEvent) {
 		args = args[:1]
 	}
 	var own []wamp.ID
-	if e.Kind == cluster.SessionJoined { // it may have subscribed before this event came
+	// Exclude the new session from its own on_join event. It may have subscribed before the event got here.
+	if e.Kind == cluster.SessionJoined {
 		own = []wamp.ID{e.Info.Session}
 	}
 	if e.ID != 0 {
@@ -56,13 +58,13 @@ func (m *Meta) Event(e *cluster.MetaEvent) {
 	m.broker.PublishLocal(topic, wamp.MustPayload(wamp.MessagePack, args, nil), own...)
 }
 
-// ofMeta reports whether the event is about a subscription to the meta API itself. Those are not
+// isMetaSubscription reports whether e is about a subscription to a topic of the meta API itself. Such events are not
 // published.
 func ofMeta(e *cluster.MetaEvent) bool {
 	return e.Kind >= cluster.SubscriptionCreated && strings.HasPrefix(e.URI, "wamp.")
 }
 
-// eventArguments returns the arguments of a meta event.
+// eventArguments returns the positional arguments of the EVENT that subscribers receive for e.
 func (m *Meta) eventArguments(e *cluster.MetaEvent) []any {
 	switch e.Kind {
 	case cluster.SessionJoined:

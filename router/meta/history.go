@@ -48,7 +48,8 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 	return a.withEvents(events, result{args: historyArguments(events, id, match), kwargs: map[string]any{"is_limit_reached": full}}), nil
 }
 
-// eventsAfter is getEvents with the keyword argument position.
+// eventsAfter answers a get_events call that sets the keyword argument "position". It returns the stored events after that
+// position, the next position, and whether events are missing in between.
 func (m *Meta) eventsAfter(a *arguments, id wamp.ID, match wamp.Match, uri string, f broker.Filter) (result, error) {
 	after, _, err := a.str(named, "position", false)
 	if err != nil {
@@ -72,7 +73,7 @@ func historyArguments(events []*cluster.Event, subscription wamp.ID, match wamp.
 	return args
 }
 
-// filter reads the selection of events. The limit may also be the second argument.
+// filter parses the keyword arguments of get_events that select events. "limit" may also be the second positional argument.
 func (a *arguments) filter() (f broker.Filter, err error) {
 	read := func(errs ...error) error {
 		for _, e := range errs {
@@ -105,9 +106,9 @@ func (a *arguments) filter() (f broker.Filter, err error) {
 	)
 }
 
-// eventArgument returns an event in the format of the WAMP specification.
+// eventArgument returns e as an element of the get_events result, in the format of the WAMP specification.
 func eventArgument(e *cluster.Event, subscription wamp.ID, match wamp.Match) map[string]any {
-	// The details stay encoded, since the publisher chooses some of them.
+	// Copy the event's details without decoding them, because some of their values come from the publisher.
 	details := wamp.StartDict(cmp.Or(e.Details.Format, wamp.MessagePack), nil)
 	for key, value := range e.Details.All() {
 		details.Value(key, value)

@@ -11,23 +11,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A short request for a history causes a large answer, and many clients ask at once after a restart. So each answer
-// waits until the router's budget has room for it. The answers that clients have not read count in the same budget.
+// A small get_events call can cause a large answer, and many clients call it at once after a restart. So each large answer
+// waits until the router's memory budget has room for it. Answers that are still queued for clients are charged to the same
+// budget.
 
 const (
-	// largeHistory is the size of an answer from which on it waits for memory.
+	// largeHistory is the smallest estimated size, in bytes, at which a get_events answer reserves memory from the budget.
 	largeHistory = 256 << 10
-	// eventOverhead is about what an event adds to its payload, in the answer and while that is built.
+	// eventOverhead estimates the bytes that each event needs besides its payload, in the get_events answer and while the
+	// answer is built.
 	eventOverhead = 256
-	// maxExpansion bounds how a payload grows in another serialization: one byte may become "false," in JSON.
+	// maxExpansion is the largest factor by which a payload grows in another serialization: one byte may become "false," in
+	// JSON.
 	maxExpansion = 6
 	historyWait  = 10 * time.Second
 )
 
-// encodingHistories bounds the answers that are encoded at once, since a growing buffer leaves garbage.
+// encodingHistories limits how many get_events answers are encoded at once, because each growing buffer leaves garbage for
+// the GC.
 var encodingHistories semaphore.Turns
 
-// withEvents returns a result with the size of the events that it contains.
+// withEventSizes returns r with its fields eventBytes and needsConversion computed from events.
 func (a *arguments) withEvents(events []*cluster.Event, r result) result {
 	for _, e := range events {
 		size := e.Payload.Size()
@@ -37,8 +41,8 @@ func (a *arguments) withEvents(events []*cluster.Event, r result) result {
 	return r
 }
 
-// answerHistory answers a call of wamp.subscription.get_events before it returns. Its memory stays reserved until
-// done has put the answer into the caller's queue.
+// answerHistory answers a call of wamp.subscription.get_events synchronously. The memory for the answer stays reserved until
+// done has put the answer into the caller's send queue.
 func (m *Meta) answerHistory(caller *session.Session, p wamp.Payload, done func(wamp.Payload, error)) {
 	r, err := m.run(caller, getEvents, p)
 	if err != nil {
@@ -64,13 +68,15 @@ func (m *Meta) answerHistory(caller *session.Session, p wamp.Payload, done func(
 	done(payload, err)
 }
 
-// reserve takes the memory to encode an answer of a size, once there is room to queue it too. It returns the bytes taken.
+// reserve reserves memory for encoding an answer of size bytes. It waits up to historyWait until the budget also has room to
+// queue the answer. It returns the number of bytes that the caller must release.
 func (m *Meta) reserve(ctx context.Context, size int) (int, error) {
 	memory := m.memory
 	if memory.Limit() == 0 {
 		return 0, nil
 	}
-	size = min(size, int(memory.Limit()/6)) // with the room for the queue, half of the budget
+	// 3*size is acquired below, and must not exceed half of the budget.
+	size = min(size, int(memory.Limit()/6))
 	ctx, cancel := context.WithTimeout(ctx, historyWait)
 	defer cancel()
 	err := memory.Acquire(ctx, 3*size)
@@ -78,6 +84,7 @@ func (m *Meta) reserve(ctx context.Context, size int) (int, error) {
 		return 0, &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 			"the router had no memory for this history within %v (limits.memory): try again, or ask for fewer events with limit", historyWait)}
 	}
-	memory.Give(size) // the queue counts the answer by itself
+	// The send queue charges the answer to the budget itself, so release that share.
+	memory.Give(size)
 	return 2 * size, nil
 }

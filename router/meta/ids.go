@@ -8,11 +8,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Answers and events name a registration or subscription by the id that their receiver was given for it, and by
-// its public id if the receiver does not have it. Arguments may be the public id, or the id that any callee or
-// subscriber was given.
+// A registration or subscription has one public id, but a session may have received a different id for it in REGISTERED or
+// SUBSCRIBED. Answers and events use the id that their receiver was given, or the public id if the receiver is not a callee
+// or subscriber. Arguments may be the public id, or the id that any callee or subscriber was given.
 
-// procedureIDs is a Realm whose ids of procedures are not those that clients see.
+// procedureIDs is implemented by a Realm whose internal procedure ids differ from the registration ids that clients see.
 type procedureIDs interface {
 	ProcedureID(match cluster.Match, uri string) wamp.ID
 	FindPublicID(public wamp.ID) (wamp.ID, bool)
@@ -20,7 +20,7 @@ type procedureIDs interface {
 
 var _ procedureIDs = (*cluster.Realm)(nil)
 
-// procedureID returns the id that this replica uses for a procedure.
+// procedureID returns this router's internal id for a procedure.
 func (m *Meta) procedureID(realm string, match cluster.Match, uri string) wamp.ID {
 	if ids, ok := m.realm.(procedureIDs); ok {
 		return ids.ProcedureID(match, uri)
@@ -28,7 +28,8 @@ func (m *Meta) procedureID(realm string, match cluster.Match, uri string) wamp.I
 	return cluster.RegistrationID(realm, match, uri)
 }
 
-// registrationID returns the id of a registration for a session on this replica.
+// registrationID returns the id by which the local session receiver knows the registration p: the id in its REGISTERED if it
+// is a callee, and otherwise the public id.
 func (m *Meta) registrationID(receiver wamp.ID, p *cluster.ProcedureInfo) wamp.ID {
 	if _, callee, _, ok := m.connected.Session(receiver); ok {
 		if id := callee.GivenID(p.Registration); id != 0 {
@@ -41,7 +42,8 @@ func (m *Meta) registrationID(receiver wamp.ID, p *cluster.ProcedureInfo) wamp.I
 	return p.PublicID
 }
 
-// subscriptionID returns the id of a subscription for a session on this replica.
+// subscriptionID returns the id by which the local session receiver knows the subscription s: the id in its SUBSCRIBED if it
+// is a subscriber, and otherwise the public id.
 func (m *Meta) subscriptionID(receiver wamp.ID, s *cluster.SubscriptionInfo) wamp.ID {
 	if _, _, subscriber, ok := m.connected.Session(receiver); ok {
 		if id := subscriber.GivenID(s.Match, s.Topic); id != 0 {
@@ -54,8 +56,9 @@ func (m *Meta) subscriptionID(receiver wamp.ID, s *cluster.SubscriptionInfo) wam
 	return s.ID
 }
 
-// listedID returns an id for a list. A list of what one session has, which is member, has the ids of that session.
-// idOf returns the id for a session on this replica.
+// listedID returns the id under which a list procedure reports a registration or subscription. If the list is restricted to
+// the session holder, it uses that session's ids; if holder is 0, it uses the caller's. idOf returns the id by which a local
+// session knows the entry.
 func (m *Meta) listedID(a *arguments, member, public wamp.ID, idOf func(session wamp.ID) wamp.ID) wamp.ID {
 	if member == 0 {
 		return idOf(a.caller.ID)
@@ -66,8 +69,8 @@ func (m *Meta) listedID(a *arguments, member, public wamp.ID, idOf func(session 
 	return session.ExchangeID(public, member)
 }
 
-// eachPublicID calls found with the public ids that an id in an argument can stand for, the likely ones first,
-// until found reports true.
+// eachPublicID calls found with each public id from which id may have been derived, until found returns true. It tries id
+// itself first, then reads it as an id that the caller was given, and then as another session's.
 func (m *Meta) eachPublicID(a *arguments, id wamp.ID, found func(public wamp.ID) bool) {
 	if found(id) || found(session.ExchangeID(id, a.caller.ID)) {
 		return
@@ -82,7 +85,8 @@ func (m *Meta) eachPublicID(a *arguments, id wamp.ID, found func(public wamp.ID)
 	}
 }
 
-// findRegistration returns the id that this replica uses for the registration in an argument, or 0.
+// findRegistration converts a registration id that a client has passed to this router's internal id. It returns 0 if there
+// is no such registration.
 func (m *Meta) findRegistration(a *arguments, id wamp.ID) (local wamp.ID) {
 	ids, ok := m.realm.(procedureIDs)
 	if !ok {
@@ -95,8 +99,8 @@ func (m *Meta) findRegistration(a *arguments, id wamp.ID) (local wamp.ID) {
 	return local
 }
 
-// findSubscription returns the subscription in an argument. A topic with a history rule is found even without
-// subscribers.
+// findSubscription looks up a subscription by an id that a client has passed. A topic with an event history is found even
+// without subscribers.
 func (m *Meta) findSubscription(a *arguments, id wamp.ID) (s cluster.SubscriptionInfo, ok bool) {
 	m.eachPublicID(a, id, func(public wamp.ID) bool {
 		if match, uri, isHistory := m.broker.HistoryTopic(public); isHistory {
@@ -112,13 +116,14 @@ func (m *Meta) findSubscription(a *arguments, id wamp.ID) (s cluster.Subscriptio
 	return s, ok
 }
 
-// publishWithGivenIDs sends an event about a registration or subscription to each subscriber that knows it by an id of
-// its own, and returns these sessions.
+// publishWithGivenIDs sends the meta event e separately to each subscriber that knows the registration or subscription by a
+// session-specific id. It returns these sessions, sorted.
 func (m *Meta) publishWithGivenIDs(topic string, e *cluster.MetaEvent) (served []wamp.ID) {
 	for receiver := range m.broker.SubscribersWithOwnIDs(topic) {
 		own := *e
 		switch {
-		case receiver == e.Session: // it may not have got its id yet, or have given it up
+		// Compute the id: the session that caused the event may not have received its id yet, or may have released it.
+		case receiver == e.Session:
 			own.ID = session.ExchangeID(e.ID, receiver)
 		case e.Kind >= cluster.SubscriptionCreated && e.Kind <= cluster.SubscriptionDeleted:
 			own.ID = m.subscriptionID(receiver, &cluster.SubscriptionInfo{Match: e.Match, Topic: e.URI, ID: e.ID})
@@ -130,6 +135,6 @@ func (m *Meta) publishWithGivenIDs(topic string, e *cluster.MetaEvent) (served [
 			served = append(served, receiver)
 		}
 	}
-	slices.Sort(served) // as PublishLocal needs it
+	slices.Sort(served) // PublishLocal needs its excluded sessions sorted
 	return served
 }

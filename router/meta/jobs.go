@@ -8,15 +8,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// noteJob passes an event of a caller's job to Config.Jobs.
+// noteJob reports a change in the state of the caller's background job to Config.Jobs, if that is set.
 func (m *Meta) noteJob(kind contract.JobEventKind, caller *session.Session, procedure cluster.ProcedureKey) {
 	if m.jobs != nil {
 		m.jobs(contract.JobEvent{Kind: kind, Session: caller.ID, Realm: caller.Realm, Match: procedure.Match, URI: procedure.URI})
 	}
 }
 
-// noteJobFailure notes the argument failed of a call about a lease. An invalid value must not cost a job its lease, so
-// it counts as false.
+// noteJobFailure reports a job failure if a lease call sets the argument "failed". An invalid value is treated as false,
+// because rejecting the call could make the job lose its lease.
 func (m *Meta) noteJobFailure(a *arguments, procedure cluster.ProcedureKey) {
 	failed, _ := a.boolean("failed")
 	if failed {
@@ -24,7 +24,7 @@ func (m *Meta) noteJobFailure(a *arguments, procedure cluster.ProcedureKey) {
 	}
 }
 
-// noteLease notes the answer to a request for a lease.
+// noteLease reports the outcome of a lease request to Config.Jobs: the job holds the lease, waits for it, or was refused.
 func (m *Meta) noteLease(caller *session.Session, procedure cluster.ProcedureKey, l *control.Leased) {
 	switch {
 	case l.Held:

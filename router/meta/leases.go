@@ -13,15 +13,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The calls about a lease need no permission, so their answers must not depend on what other sessions have registered
-// or what is declared for those. Whatever the caller has no part in is answered like something that does not exist,
-// and errors repeat only the caller's own arguments.
+// Lease calls need no permission, so their answers must not reveal other sessions' registrations or their declarations. A
+// procedure or service that the caller has not registered is treated as if it did not exist, and errors repeat only the
+// caller's own arguments.
 
-// leaseTarget is what a call about a lease names.
+// leaseTarget is the procedure or service whose lease a call requests or releases.
 type leaseTarget struct {
-	// procedure is the zero value if the realm has nothing of that name.
+	// procedure is the key of the procedure or service. It is the zero value if the call names an unknown id or service.
 	procedure cluster.ProcedureKey
-	// asNamed describes it in the words of the caller.
+	// description identifies the target in error messages, using only the caller's own arguments.
 	asNamed string
 }
 
@@ -31,7 +31,8 @@ func (t *leaseTarget) notRegistered() error {
 	return &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: "this session has not registered " + t.asNamed}
 }
 
-// leaseTarget reads the first argument of a call about a lease, or the argument service.
+// leaseTarget parses the target of a lease call: a URI or registration id in the first argument, or the keyword argument
+// "service".
 func (m *Meta) leaseTarget(a *arguments) (leaseTarget, error) {
 	_, isURI, _ := a.str(0, "registration", false)
 	if isURI {
@@ -58,7 +59,8 @@ func (m *Meta) leaseTarget(a *arguments) (leaseTarget, error) {
 	return target, nil
 }
 
-// leasedService returns the service with a name. Among several, only those count that the caller is an instance of.
+// leasedService returns the lease target for the service called name. If several namespaces have such a service, it
+// considers only the services of which the caller is an instance.
 func (m *Meta) leasedService(a *arguments, name string) (leaseTarget, error) {
 	target := leaseTarget{asNamed: fmt.Sprintf("a procedure of a service %.300q with invoke single, first or last", name)}
 	found := m.servicesNamed(name)
@@ -74,7 +76,8 @@ func (m *Meta) leasedService(a *arguments, name string) (leaseTarget, error) {
 	return target, nil
 }
 
-// isInstance reports whether the caller takes part in the election of a service.
+// isInstance reports whether the caller is an instance of service, that is, a candidate in the election of its active
+// instance.
 func (m *Meta) isInstance(a *arguments, service string) bool {
 	realm, ok := m.realm.(failoverRealm)
 	if !ok {
@@ -88,7 +91,8 @@ func (m *Meta) isInstance(a *arguments, service string) bool {
 func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Payload, error)) {
 	_, isURI, _ := a.str(0, "registration", false) // leaseTarget reports the error
 	if !isURI {
-		a.caller.Via().BeforeWait() // looking up an id or a service waits for the control step
+		// Looking up an id or a service blocks while the cluster's control state machine runs a step.
+		a.caller.Via().BeforeWait()
 	}
 	target, err := m.leaseTarget(a)
 	if err != nil {
@@ -121,14 +125,16 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 			}}, nil))
 		case l.Error.URI == wamp.ErrNoSuchRegistration:
 			done(wamp.Payload{}, target.notRegistered())
-		default: // about a registration of the caller
+		// Other errors concern the caller's own registration, so they are safe to disclose.
+		default:
 			done(wamp.Payload{}, l.Error)
 		}
 	})
-	m.noteReadings(a, target.procedure) // last, so that it cannot delay the renewal
+	m.noteReadings(a, target.procedure) // last, so that this work cannot delay the renewal of the lease
 }
 
-// runningJobsOf returns the running jobs of a session. Only for the goroutine that reads its connection.
+// runningJobsOf returns s.RunningJobs, which it creates on first use. Only the goroutine that reads the session's connection
+// may call it.
 func runningJobsOf(s *session.Session) *contract.RunningJobs {
 	if s.RunningJobs == nil {
 		s.RunningJobs = &contract.RunningJobs{}
@@ -136,7 +142,7 @@ func runningJobsOf(s *session.Session) *contract.RunningJobs {
 	return s.RunningJobs
 }
 
-// releaseLease implements wamp.service.release. It succeeds if the caller has no such lease.
+// releaseLease implements wamp.service.release. It also succeeds if the caller does not hold the lease.
 func (m *Meta) releaseLease(a *arguments) (result, error) {
 	target, err := m.leaseTarget(a)
 	realm, ok := m.realm.(serviceRealm)

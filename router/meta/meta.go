@@ -17,8 +17,7 @@ import (
 
 // Realm is the part of the cluster that the meta API reads. *cluster.Realm implements it.
 type Realm interface {
-	// Refresh returns when the other methods reflect everything that clients have been answered
-	// before.
+	// Refresh blocks until the other methods reflect every change that any router had confirmed to a client before the call.
 	Refresh(ctx context.Context)
 
 	Session(id wamp.ID) (cluster.SessionInfo, bool)
@@ -36,7 +35,7 @@ type Realm interface {
 	Subscriptions(yield func(cluster.SubscriptionInfo) bool)
 }
 
-// ConnectedSessions returns the sessions that are connected to this replica.
+// ConnectedSessions looks up the sessions that are connected to this router.
 type ConnectedSessions interface {
 	Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.Client, bool)
 }
@@ -46,16 +45,19 @@ type Config struct {
 	Realm    Realm
 	Broker   *broker.Broker
 	Sessions ConnectedSessions
-	// Crossbar reports whether clients get the answers of Crossbar.io. Nil is false.
+	// Crossbar reports whether the realm is in Crossbar.io mode, in which answers have Crossbar.io's format. Nil means
+	// false.
 	Crossbar func() bool
-	// Replicas returns the names of all replicas. If nil, only those with sessions are known.
+	// Replicas returns the names of all routers, for wamp.session.rebalance. If it is nil, only routers with sessions are
+	// considered.
 	Replicas func() []string
 
 	// Deprecated: Use Sessions.
 	Peers ConnectedSessions
-	// Memory is the router's budget, from which large answers are taken while they are encoded. It may be nil.
+	// Memory is the router's memory budget, to which large answers are charged while they are encoded. It may be nil.
 	Memory *budget.Budget
-	// Jobs gets what calls about leases show of the callers' jobs. It must not block, and may be nil.
+	// Jobs receives the state of callers' background jobs, as derived from their lease calls. It must not block, and may be
+	// nil.
 	Jobs func(contract.JobEvent)
 }
 
@@ -64,7 +66,7 @@ type Meta struct {
 	realm     Realm
 	broker    *broker.Broker
 	connected ConnectedSessions
-	// crossbar is that of Config.
+	// crossbar reports whether the realm is in Crossbar.io mode. It is never nil.
 	crossbar func() bool
 	replicas func() []string
 	jobs     func(contract.JobEvent)
@@ -82,12 +84,12 @@ func New(c Config) *Meta {
 	return &Meta{realm: c.Realm, broker: c.Broker, connected: c.Sessions, crossbar: c.Crossbar, replicas: c.Replicas, memory: c.Memory, jobs: c.Jobs}
 }
 
-// result is the result of a procedure.
+// result holds the positional and keyword results of a meta procedure before they are encoded.
 type result struct {
 	args   []any
 	kwargs map[string]any
-	// stored is the size of the payloads of events among the arguments, and converts reports that some of them
-	// have another serialization than the caller.
+	// eventBytes is the estimated size of the stored events in args. needsConversion is true if the payload of any of these
+	// events is not in the caller's serialization.
 	stored   int
 	converts bool
 }
@@ -100,7 +102,7 @@ const (
 	getEvents       = "wamp.subscription.get_events"
 )
 
-// procedures are all procedures by URI. An error is a *cluster.Error.
+// procedures maps the URI of a meta procedure to its handler. The handlers' errors are of type *cluster.Error.
 var procedures = map[string]func(*Meta, *arguments) (result, error){
 	"wamp.session.count":            (*Meta).sessionCount,
 	"wamp.session.list":             (*Meta).sessionList,
@@ -151,7 +153,8 @@ func (m *Meta) run(caller *session.Session, procedure string, p wamp.Payload) (r
 	if f == nil {
 		return result{}, &cluster.Error{URI: wamp.ErrNoSuchProcedure, Message: fmt.Sprintf("the router has no procedure %q", procedure)}
 	}
-	if procedure != addTestament && procedure != flushTestaments && procedure != contract.ReleaseProcedure { // these are about the caller alone
+	// Testaments and lease releases concern only the caller's session, so they need no state from other routers.
+	if procedure != addTestament && procedure != flushTestaments && procedure != contract.ReleaseProcedure {
 		m.realm.Refresh(caller.Context())
 	}
 	return f(m, newArguments(caller, procedure, p))

@@ -12,15 +12,16 @@ import (
 )
 
 const (
-	// maxWaiting and maxAge bound the figures that a client reports.
+	// maxWaiting and maxAge limit the number of waiting events and the ages that a job may report in a lease call.
 	maxWaiting = 1 << 30
 	maxAge     = 24 * time.Hour
 )
 
-// noteReadings notes the argument reading of a call about a lease. Without it, the job reads nothing.
+// noteReadings passes the argument "reading" of a lease call to Config.Jobs. The argument describes the job's progress in
+// the topics that it consumes. If it is omitted, the job consumes no topic.
 //
-// A position is compared with the history when it arrives. By the next renewal, the history may have passed the position
-// of a job that keeps up.
+// The job's position is compared with the event history as soon as it arrives. By the next renewal of the lease, the history
+// may have dropped the events at that position even though the job keeps up.
 func (m *Meta) noteReadings(a *arguments, procedure cluster.ProcedureKey) {
 	if m.jobs == nil {
 		return
@@ -31,7 +32,8 @@ func (m *Meta) noteReadings(a *arguments, procedure cluster.ProcedureKey) {
 	})
 }
 
-// readings returns the valid entries of the argument reading. An invalid one must not cost a job its lease.
+// readings parses the argument "reading", in which a job reports its progress for each topic. Invalid entries are skipped,
+// because rejecting the call could make the job lose its lease.
 func (m *Meta) readings(a *arguments) []contract.Reading {
 	value, given := a.get(named, "reading")
 	if !given {
@@ -63,20 +65,23 @@ func (m *Meta) reading(caller *session.Session, entry wamp.Value) (contract.Read
 	}
 	reading := contract.Reading{Topic: strings.Clone(topic), LastGap: timeAgo(fields, "gap_ago"), LastLoss: timeAgo(fields, "loss_ago")}
 	waiting, _ := fields.Uint("waiting")
-	if waiting == 0 { // the position of an idle job may be old, although it has missed nothing
+	// Ignore the history position of an idle job. It may be old although the job has missed no event.
+	if waiting == 0 {
 		return reading, true
 	}
 	text, _ := fields.Str("position")
-	if position, err := cursor.Parse(text); err == nil { // a topic without a history has none
-		caller.Via().BeforeWait() // a long backlog takes milliseconds
+	if position, err := cursor.Parse(text); err == nil { // a topic without an event history has no position
+		caller.Via().BeforeWait() // counting a long backlog can block for milliseconds
 		reading.Unread = m.broker.Unread(caller, match, topic, position)
 	}
-	// The client has not counted what is yet to be sent, and the history has not counted what it has dropped.
+	// Use the larger count. The client's count lacks the events that are not sent yet, and the history's count lacks the
+	// events that it has dropped.
 	reading.Events = max(reading.Events, int(min(waiting, maxWaiting)))
 	return reading, true
 }
 
-// timeAgo returns the time of a field with an age in milliseconds, or zero.
+// timeAgo converts the field name, an age in milliseconds, to a point in time. It returns the zero time if the field is
+// missing or exceeds maxAge.
 func timeAgo(fields wamp.Dict, name string) time.Time {
 	age, given := fields.Uint(name)
 	if !given || age > uint64(maxAge.Milliseconds()) {

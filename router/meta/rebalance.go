@@ -6,8 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// rebalance asks up to limit sessions at replicas with more than their share to connect again. It returns the
-// sessions of each replica before that, and how many were asked. See move for those that stay.
+// rebalance implements wamp.session.rebalance. It asks up to "limit" sessions to reconnect, at routers with more sessions
+// than the average. It returns each router's previous session count, and the number of sessions asked. Meta.move describes
+// which of these sessions stay connected.
 func (m *Meta) rebalance(a *arguments) (result, error) {
 	limit, err := a.count(0, "limit")
 	if err != nil {
@@ -55,7 +56,8 @@ func (m *Meta) rebalance(a *arguments) (result, error) {
 	return result{kwargs: map[string]any{"sessions": before, "asked": asked}}, nil
 }
 
-// move ends a session as a drain does, unless it has registrations, open calls or testaments.
+// move ends a local session so that its client reconnects, as a draining router does. It does nothing if the session has
+// registrations, open calls or testaments.
 func (m *Meta) move(id wamp.ID) {
 	s, callee, publisher, ok := m.connected.Session(id)
 	if !ok {

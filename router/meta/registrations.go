@@ -15,7 +15,8 @@ func registrationDetails(id wamp.ID, created time.Time, uri string, match cluste
 	}
 }
 
-// byMatch holds ids by matching policy.
+// byMatch maps the name of a match policy to a []wamp.ID. It is the result of wamp.registration.list and
+// wamp.subscription.list.
 type byMatch map[string]any
 
 func newByMatch() byMatch {
@@ -73,7 +74,7 @@ func (m *Meta) registrationMatch(a *arguments) (result, error) {
 	return single(nil), nil
 }
 
-// registration returns the registration in the first argument.
+// registration looks up the registration whose id is the call's first argument.
 func (m *Meta) registration(a *arguments) (cluster.ProcedureInfo, error) {
 	id, err := a.id(0, "registration", true)
 	if err != nil {
@@ -141,17 +142,18 @@ func (m *Meta) remove(registration, callee wamp.ID, reason string) bool {
 
 // RemoveCallee implements dealer.MetaProcedures.
 func (m *Meta) RemoveCallee(registration, callee wamp.ID, reason string) {
-	_ = m.remove(registration, callee, reason) // a session that is gone takes its registrations with it
+	_ = m.remove(registration, callee, reason) // if the session has ended, its registrations are removed anyway
 }
 
 const (
-	// removalWait bounds how long a removal waits for the list on this replica to change, and
-	// removalLook is how often it checks.
+	// removalWait is how long awaitRemoval waits at most for a removed callee or subscriber to disappear from this router's
+	// registry. removalPollInterval is the time between its checks.
 	removalWait = time.Second
 	removalLook = 2 * time.Millisecond
 )
 
-// awaitRemoval waits until this replica no longer lists a callee or subscriber. Its own replica has then removed it.
+// awaitRemoval waits up to removalWait until listed returns false. Once this router no longer lists a callee or subscriber,
+// the router of that session has removed it too.
 func awaitRemoval(listed func() bool) {
 	end := time.Now().Add(removalWait)
 	for listed() && time.Now().Before(end) {

@@ -13,10 +13,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// onServiceActive has one event for each result of an election, however many procedures that concerns.
+// onServiceActive is the topic that announces a new active instance. It carries one event per election result, however many
+// procedures are affected.
 const onServiceActive = "wamp.service.on_active"
 
-// serviceRealm is a Realm with services and leases.
+// serviceRealm is implemented by a Realm that supports WampServices and leases.
 type serviceRealm interface {
 	ServiceOf(match cluster.Match, uri string) string
 	Services() []string
@@ -29,8 +30,8 @@ type serviceRealm interface {
 
 var _ serviceRealm = (*cluster.Realm)(nil)
 
-// withService adds the service of a procedure to the details of its active callee. If uri is that of a service's own
-// list, the details name no procedure.
+// withService adds the namespace and name of a procedure's service to details, which describe the active callee. If uri is
+// the internal key of a service and not a procedure, it clears the fields "uri" and "registration".
 func (m *Meta) withService(details map[string]any, match cluster.Match, uri string) map[string]any {
 	id := ""
 	if realm, ok := m.realm.(serviceRealm); ok {
@@ -48,7 +49,8 @@ func (m *Meta) withService(details map[string]any, match cluster.Match, uri stri
 	return details
 }
 
-// findService returns the id that this replica uses for the list of the service with a name or "namespace/name".
+// findService returns this router's internal id for the registry entry that lists a service's instances. name is "name" or
+// "namespace/name".
 func (m *Meta) findService(a *arguments, name string) (wamp.ID, error) {
 	found := m.servicesNamed(name)
 	switch len(found) {
@@ -60,7 +62,7 @@ func (m *Meta) findService(a *arguments, name string) (wamp.ID, error) {
 	return 0, a.ambiguousService()
 }
 
-// servicesNamed returns the ids of the services with a name or "namespace/name".
+// servicesNamed returns the ids of the services that match name, which is "name" or "namespace/name".
 func (m *Meta) servicesNamed(name string) []string {
 	realm, ok := m.realm.(serviceRealm)
 	if !ok {
@@ -73,8 +75,8 @@ func (a *arguments) ambiguousService() error {
 	return a.invalid("service", "is the name of services in several namespaces: use namespace/name")
 }
 
-// publishElection publishes the result of an election. For a service it also publishes on_active for each of its
-// procedures, and reports true.
+// publishElection publishes the result of an election on wamp.service.on_active. If the election was for a service, it also
+// publishes wamp.registration.on_active for each of the service's procedures, and returns true.
 func (m *Meta) publishElection(e *cluster.MetaEvent) (ofService bool) {
 	if m.broker.HasSubscribers(onServiceActive) {
 		details := m.withService(activeDetails(e.ID, e.URI, e.Match, e.Active), e.Match, e.URI)
@@ -95,7 +97,8 @@ func (m *Meta) publishElection(e *cluster.MetaEvent) (ofService bool) {
 	return true
 }
 
-// StartCancelable is Start, and also returns a function that gives the call up, or nil.
+// StartCancelable is like Start, but also returns a function that cancels the call. cancel is nil if the call cannot be
+// canceled.
 func (m *Meta) StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool) {
 	if realm, ok := m.realm.(serviceRealm); ok && procedure == contract.LeaseProcedure {
 		m.startLease(realm, newArguments(caller, procedure, p), done)

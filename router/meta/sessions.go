@@ -10,8 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Info returns the description of a session for all replicas (WAMP advanced profile, "Session Meta
-// API").
+// Info returns the description of s that is replicated to all routers (WAMP advanced profile, "Session Meta API").
 func Info(s *session.Session) *cluster.SessionInfo {
 	details := map[string]any{
 		"session": uint64(s.ID), "authid": s.Identity.AuthID, "authrole": s.Identity.Role.Name,
@@ -32,7 +31,8 @@ func Info(s *session.Session) *cluster.SessionInfo {
 	}
 }
 
-// recordedTransport returns the description of a session's connection for all replicas. See [registry.ForwardedPeer].
+// recordedTransport returns the transport details of s that are replicated to all routers. For a connection through a proxy,
+// "peer" is the proxy's address, and the key [registry.ForwardedPeer] holds the client's.
 func recordedTransport(s *session.Session) map[string]any {
 	transport := s.PublicTransport()
 	if proxy := s.Info().Proxy; proxy != nil {
@@ -42,10 +42,11 @@ func recordedTransport(s *session.Session) map[string]any {
 	return transport
 }
 
-// details returns the details of Info, with the client's address as the transport's peer.
+// details decodes the session details for wamp.session.get and on_join. It sets transport.peer to the client's address, also
+// for a connection through a proxy.
 func details(info *cluster.SessionInfo) map[string]any {
 	d, err := wamp.Dict{Format: wamp.CBOR, Raw: []byte(info.Details)}.Decode()
-	if err != nil || len(d) == 0 { // from a replica of another version
+	if err != nil || len(d) == 0 { // a router of another version may send no usable details
 		return map[string]any{"session": uint64(info.Session), "authid": info.AuthID, "authrole": info.AuthRole}
 	}
 	transport, _ := d["transport"].(map[string]any)
@@ -56,7 +57,7 @@ func details(info *cluster.SessionInfo) map[string]any {
 	return d
 }
 
-// sessions returns the ids of the sessions that wanted selects, sorted.
+// sessions returns the sorted ids of the realm's sessions for which wanted returns true.
 func (m *Meta) sessions(wanted func(*cluster.SessionInfo) bool) []wamp.ID {
 	ids := []wamp.ID{}
 	for info := range m.realm.Sessions {
@@ -68,7 +69,8 @@ func (m *Meta) sessions(wanted func(*cluster.SessionInfo) bool) []wamp.ID {
 	return ids
 }
 
-// inRoles returns the sessions with the roles in the first argument, or all sessions.
+// inRoles returns the ids of the sessions whose role is listed in the call's first argument, or of all sessions if that
+// argument is omitted.
 func (m *Meta) inRoles(a *arguments) ([]wamp.ID, error) {
 	roles, filter, err := a.strings(0, "filter_authroles")
 	if err != nil {

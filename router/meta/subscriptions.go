@@ -27,8 +27,8 @@ func (m *Meta) subscriptionList(a *arguments) (result, error) {
 	return single(list.sorted()), nil
 }
 
-// subscriptionLookup returns the id of a topic or pattern. It also does so without subscribers when
-// the history is stored: get_events accepts that id.
+// subscriptionLookup returns the subscription id of a topic or pattern. A topic with an event history has an id even without
+// subscribers, so that clients can pass it to get_events.
 func (m *Meta) subscriptionLookup(a *arguments) (result, error) {
 	match, err := a.match(1)
 	if err != nil {
@@ -63,7 +63,7 @@ func (m *Meta) subscriptionMatch(a *arguments) (result, error) {
 	return single(nil), nil
 }
 
-// subscription returns the subscription in the first argument.
+// subscription looks up the subscription whose id is the call's first argument. It fails if there are no subscribers.
 func (m *Meta) subscription(a *arguments) (cluster.SubscriptionInfo, error) {
 	id, err := a.id(0, "subscription", true)
 	if err != nil {

@@ -21,14 +21,15 @@ func (a *arguments) scope(place int) (broker.Scope, error) {
 	return scope, nil
 }
 
-// addTestament has the arguments topic, args, kwargs, publish_options and scope (WAMP advanced
-// profile, "Testaments").
+// addTestament implements wamp.session.add_testament, with the arguments topic, args, kwargs, publish_options and scope
+// (WAMP advanced profile, "Testaments").
 func (m *Meta) addTestament(a *arguments) (result, error) {
 	topic, _, err := a.str(0, "topic", true)
 	if err != nil {
 		return result{}, err
 	}
-	payload := wamp.Payload{Format: a.dict.Format} // not always that of the caller: see wamp.Decode
+	// The arguments' format may differ from the caller's serialization; see wamp.Decode.
+	payload := wamp.Payload{Format: a.dict.Format}
 	if v, ok := a.get(1, "args"); ok {
 		if _, ok := v.Elements(); !ok {
 			return result{}, a.invalid("args", "must be a list, not %s", v.Kind())

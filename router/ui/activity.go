@@ -12,31 +12,32 @@ import (
 )
 
 const (
-	// turnsEvery is the interval at which the rotations on a screen are read, for every four routers. It is
-	// blurEvery when one of them has more than blur turns a second: single turns are not visible then.
+	// turnsEvery is the polling interval while a page shows a round-robin rotation. fastRotationEvery replaces it if a
+	// rotation makes more than fastRotationRate turns a second, because single turns are then too fast to see. Both are
+	// multiplied by a quarter of the number of routers, rounded up.
 	turnsEvery = 100 * time.Millisecond
 	blurEvery  = 200 * time.Millisecond
 	blur       = 20
-	// countersEvery is the interval when no rotation is on a screen.
+	// countersEvery is the polling interval of the call counters while no page shows a round-robin rotation.
 	countersEvery = time.Second
 	linksEvery    = 2 * time.Second
 )
 
-// activity is what a router reports of its calls.
+// activity holds one router's call rates and its number of open calls, from GET /v1/activity.
 type activity struct {
 	calls       meter
 	open        int
-	unsupported bool // by the version of the router
+	unsupported bool // true if the router's version lacks GET /v1/activity
 }
 
-// rotation is the state of a rotation, as its owner reports it.
+// rotation is the state of a procedure's round-robin rotation, as reported by the router that owns the procedure.
 type rotation struct {
 	v1alpha1.RouterRotation
 	owner string
 	turns meter
 }
 
-// meter has the rates of a count in about the last second.
+// meter computes call and error rates over about the last second, from samples of cumulative counters.
 type meter struct {
 	samples view.Window[view.Tally]
 	rates   view.Rates
@@ -55,7 +56,8 @@ func (m *meter) add(now time.Time, count view.Tally) {
 	}
 }
 
-// poll reads counters, rotations, links, problems and the history while a page is visible.
+// poll periodically reads the router's counters, rotations, links, problems and incident history, as long as any browser
+// page is visible.
 func (p *peer) poll(ctx context.Context) {
 	var linked time.Time
 	for {
@@ -82,8 +84,8 @@ func (p *peer) poll(ctx context.Context) {
 	}
 }
 
-// wanted returns the pause before the next request, and the registrations that are on a screen. The pause is zero
-// if no page is visible or the router is not connected.
+// nextPoll returns the pause between polls of p, and the registrations whose rotations are visible on a page. The pause is
+// zero if p should not be polled, because no page is visible or p is not connected.
 func (h *hub) wanted(p *peer) (pause time.Duration, registrations []uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -104,7 +106,7 @@ func (h *hub) wanted(p *peer) (pause time.Duration, registrations []uint64) {
 		if slices.ContainsFunc(registrations, func(id uint64) bool { return h.rotations[id] != nil && h.rotations[id].turns.rates.Calls > blur }) {
 			pause = blurEvery
 			if len(registrations) > 1 {
-				pause *= 2 // each of them is drawn anew
+				pause *= 2 // the browser redraws every rotation on each update
 			}
 		}
 		pause *= time.Duration((len(h.peers) + 3) / 4)
@@ -147,7 +149,7 @@ func (p *peer) askActivity(ctx context.Context, registrations []uint64) {
 	for _, page := range h.pages {
 		if page.activity = true; turned {
 			page.wake()
-		} // else its next message has the counters
+		} // otherwise the counters are sent with the page's next message
 	}
 }
 

@@ -9,13 +9,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// command is one that a page shows for copying. The page never runs it.
+// command is a shell command that the page offers for copying. The page never runs it.
 type command struct {
 	Purpose string `json:"purpose"`
 	Line    string `json:"line"`
 }
 
-// command returns a list with one command, or nil if the user has no such command or could not paste it safely.
+// command builds the command line for verb, and returns it as a one-element slice. It returns nil if the Source offers no
+// such command, or if the line could not be pasted into a shell safely.
 func (h *hub) command(purpose, verb string, arguments ...string) []command {
 	source, known := h.source.(view.CommandSource)
 	if !known {
@@ -32,7 +33,7 @@ func (h *hub) command(purpose, verb string, arguments ...string) []command {
 	return []command{{Purpose: purpose, Line: line}}
 }
 
-// operand returns the last argument of a command, so that it is not taken for a flag.
+// operand returns word as the last argument of a command line, preceded by "--" if it could be mistaken for a flag.
 func operand(word string) []string {
 	if strings.HasPrefix(word, "-") {
 		return []string{"--", word}
@@ -40,7 +41,7 @@ func operand(word string) []string {
 	return []string{word}
 }
 
-// resourceOf returns the arguments that name the WampService with an id.
+// resourceOf returns the command-line arguments that select a WampService. id is "name" or "namespace/name".
 func resourceOf(id string) []string {
 	namespace, name, qualified := strings.Cut(id, "/")
 	if !qualified {
@@ -51,7 +52,7 @@ func resourceOf(id string) []string {
 
 // remedies returns the commands that help with a problem of a procedure or service.
 func (h *hub) remedies(problem *view.Problem) []command {
-	// Figures of callees do not help if no calls have reached them.
+	// Per-callee statistics do not help if no calls have reached the callees.
 	noFigures := problem.Calls == nil || problem.Reason == view.CallsUnserved
 	switch {
 	case problem.Reason == view.CallsDenied:
@@ -94,17 +95,17 @@ func (h *hub) rebalance() []command {
 	return h.command("Spread the callers", "rebalance", realm...)
 }
 
-// maxUndrains is how many drained instances of a service get a command.
+// maxUndrains is the maximum number of undrain commands that the page offers for one service.
 const maxUndrains = 3
 
-// serviceCommands returns what can be done with a service as it is now.
+// serviceCommands returns the commands that apply to a service in its current state: switchover, drain, undrain and events.
 func (h *hub) serviceCommands(service *v1alpha1.WampService, instances []instanceView) []command {
 	var out []command
 	if slices.ContainsFunc(instances, func(i instanceView) bool { return i.Role == view.RoleStandby }) {
 		out = h.switchover(service)
 	}
 	resource := resourceOf(service.ID())
-	// A '*' in a name would select other instances too.
+	// Skip instance names with a '*', which the drain command would treat as a wildcard.
 	at := slices.IndexFunc(instances, func(i instanceView) bool {
 		return i.Holder && !i.Drained && i.Instance != "" && !strings.Contains(i.Instance, "*")
 	})

@@ -1,12 +1,12 @@
-// Package ui serves a page that shows a cluster of routers as it works: services, incidents, routers, procedures
-// and sessions. It only reads.
+// Package ui serves a read-only web page with the live state of a cluster of routers: services, incidents, routers,
+// procedures and sessions.
 //
-// A [Source] names the routers. While a page is open, the hub follows their state streams
-// (GET /v1/state), and asks for counters and rotations (GET /v1/activity), for the procedures that are on
-// a screen alone. Pages get changes as server-sent events. What happened before a page was opened comes from the
-// routers too: GET /v1/ended has the failed calls, GET /v1/history has the incidents, and GET /v1/series the charts.
+// A [Source] lists the routers. While the page is open in a browser, the server reads the routers' state streams (GET
+// /v1/state). It also polls their call counters, and the round-robin rotations of the visible procedures (GET /v1/activity).
+// Browsers receive changes as server-sent events. Data from before a page was opened comes from the routers too: GET
+// /v1/ended returns the failed calls, GET /v1/history the incidents, and GET /v1/series the data for the charts.
 //
-// All names come from clients. The page writes them as text.
+// WAMP clients choose the names that the page shows, so the page renders them as text, never as HTML.
 //
 // This package is not a public API. Its released names keep working.
 package ui

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// shownGroups is how many groups of failed calls, and of slow ones, a page gets.
+// shownGroups is the maximum number of groups of failed or slow calls in one response to a browser.
 const shownGroups = 100
 
 // groupView is a group of failed or slow calls.
@@ -21,7 +21,7 @@ type groupView struct {
 	Hint   string `json:"hint,omitempty"`
 }
 
-// readEnded asks a router for its failed calls, from which the notices follow. Routers before 0.6.0 report none.
+// readEnded fetches the router's failed calls, from which the page's notices are derived. Routers before 0.6.0 report none.
 func (p *peer) readEnded(ctx context.Context) {
 	got, err := ask[view.EndedCalls](ctx, p, "/v1/ended")
 	h := p.hub
@@ -34,7 +34,8 @@ func (p *peer) readEnded(ctx context.Context) {
 	h.each(func(page *page) { page.cluster = true })
 }
 
-// notices returns the vacancies, the troubles of links, the overloads, and the recent errors that need no attention.
+// notices returns the page's informational entries, which need no action. Examples are procedures without a callee,
+// unhealthy links, overloads and recent errors.
 func (h *hub) notices() []problemView {
 	answers := map[string]*view.EndedCalls{}
 	for name, p := range h.peers {
@@ -63,7 +64,7 @@ func (h *hub) notices() []problemView {
 	return out
 }
 
-// calls serves the latest groups of failed calls or, with slow=true, of slow ones.
+// calls handles GET /calls. It responds with the latest groups of failed calls or, with slow=true, of slow calls.
 func (s *Server) calls(w http.ResponseWriter, r *http.Request) {
 	all := func(*peer) bool { return true }
 	answers := askAll[view.EndedCalls](r.Context(), s.hub, "/v1/ended", all)

@@ -16,32 +16,32 @@ import (
 )
 
 const (
-	// figuresEvery is the time between two readings of the figures of the declared procedures on a screen, and
-	// figuresOver the time that pages show them for.
+	// figuresEvery is the polling interval of the call statistics of the visible declared procedures. figuresWindow is the
+	// period over which those statistics are computed.
 	figuresEvery = 2 * time.Second
 	figuresOver  = 10 * time.Second
-	// figuresFrom is the shortest time that a rate is computed for.
+	// minRateSpan is the shortest period over which a rate is computed.
 	figuresFrom = time.Second
 )
 
-// reading is what a router had counted of a procedure.
+// sample holds one router's cumulative call counters for one procedure at one time.
 type reading struct {
 	view.Tally
 	times    v1alpha1.RouterTimes
 	callees  []v1alpha1.RouterCalleeFigures
 	entries  []v1alpha1.RouterTrafficFigures
-	detailed bool // the callees were asked for
+	detailed bool // true if the sample includes per-callee counters
 }
 
-// readingWindow has the readings of one procedure at one router.
+// sampleWindow holds the recent samples of one procedure's counters at one router.
 type readingWindow = view.Window[*reading]
 
-// callFigures are the calls of a procedure, or at a callee, in the last seconds.
+// callFigures are the call statistics of a procedure or callee over the last few seconds.
 type callFigures struct {
-	// Calls and Errors are calls a second.
+	// Calls and Errors are rates per second.
 	Calls  float64 `json:"calls"`
 	Errors float64 `json:"errors"`
-	// P99 is the time in milliseconds that 99 % of the calls took at most; nil without calls.
+	// P99 is the 99th percentile of the call duration in milliseconds, or nil if there were no calls.
 	P99     *float64 `json:"p99,omitempty"`
 	Running int      `json:"running"`
 	Waiting int      `json:"waiting"`
@@ -49,7 +49,7 @@ type callFigures struct {
 	times v1alpha1.RouterTimes
 }
 
-// add adds the calls of some seconds.
+// add adds to f the rates and durations of calls, which were counted over the given number of seconds.
 func (f *callFigures) add(calls view.Tally, took v1alpha1.RouterTimes, seconds float64) {
 	rates := calls.Per(seconds)
 	f.Calls += rates.Calls
@@ -64,17 +64,18 @@ func (f *callFigures) finish() {
 	}
 }
 
-// procedureFigures are the figures of a declared procedure in the whole cluster.
+// procedureFigures are the call statistics of a declared procedure, summed over all routers.
 type procedureFigures struct {
 	Key
 	callFigures
-	// Known reports whether calls were counted: otherwise only Running and Waiting are known.
+	// Known is true if there are enough samples to compute rates. Otherwise only Running and Waiting are valid.
 	Known bool `json:"known"`
-	// LoadUnknown reports that routers count Running and Waiting only for the service's pattern that selects the procedure.
+	// LoadUnknown is true if Running and Waiting are unavailable, because routers count them only for the WampService
+	// pattern that matches the procedure.
 	LoadUnknown bool `json:"loadUnknown,omitempty"`
-	// Callees are those of a procedure that a page shows alone.
+	// Callees holds the statistics of each callee. It is set only for a procedure's detail view.
 	Callees []calleeFigures `json:"callees,omitempty"`
-	// Traffic are its entries of spec.traffic.
+	// Traffic holds the statistics of each entry in the procedure's spec.traffic.
 	Traffic []entryFigures `json:"traffic,omitempty"`
 }
 
@@ -83,13 +84,13 @@ type calleeFigures struct {
 	callFigures
 }
 
-// followFigures reads the figures of what is on the screens.
+// followFigures polls the router for the call statistics of the procedures that open pages show, until ctx is done.
 func (p *peer) followFigures(ctx context.Context) {
 	for {
 		pause := figuresEvery
 		procedures, single := p.hub.counted(p)
 		if p.readFigures(ctx, procedures, false) != nil || p.readFigures(ctx, single, true) != nil {
-			pause = time.Minute // the version of the router does not report them
+			pause = time.Minute // the router's version lacks GET /v1/figures
 		}
 		select {
 		case <-ctx.Done():
@@ -100,7 +101,8 @@ func (p *peer) followFigures(ctx context.Context) {
 	}
 }
 
-// counted returns the registrations whose figures are wanted, and those with the figures of their callees.
+// wantedFigures returns the registration ids for which visible pages need call statistics from p. The ids in detailed also
+// need per-callee statistics, and are left out of procedures.
 func (h *hub) counted(p *peer) (procedures, single []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -128,7 +130,7 @@ func (h *hub) counted(p *peer) (procedures, single []string) {
 	return procedures, single
 }
 
-// appendIDs appends the ids by which routers are asked for procedures.
+// appendIDs appends the registration id of each key to ids, in decimal, for a query to a router.
 func appendIDs(ids []string, keys []Key) []string {
 	for _, key := range keys {
 		match, err := registry.ParseMatch(string(key.Match))
@@ -139,7 +141,8 @@ func appendIDs(ids []string, keys []Key) []string {
 	return ids
 }
 
-// ranked returns the declared procedures that a screen sorts by their figures and does not show.
+// ranked returns the declared procedures that are not visible on s, but whose call statistics the page needs in order to
+// sort its list. It returns nil unless s.Ranked is set.
 func (h *hub) ranked(s *screen) []Key {
 	if !s.Ranked {
 		return nil
@@ -165,12 +168,14 @@ func (h *hub) ranked(s *screen) []Key {
 	return keys
 }
 
-// rankedFigures returns the figures of those among the ranked procedures that have calls.
+// rankedFigures returns the call statistics of the off-screen procedures, which a page needs for sorting. Idle procedures
+// are left out.
 func (h *hub) rankedFigures(s *screen) []procedureFigures {
 	return slices.DeleteFunc(h.figures(h.ranked(s), false), func(f procedureFigures) bool { return f.Calls == 0 && f.Waiting == 0 })
 }
 
-// readFigures asks for the figures of these registrations. It returns an error if the router refuses.
+// readFigures fetches and stores the call statistics of registrations, in batches. It returns an error only if the router
+// responds with an HTTP error status.
 func (p *peer) readFigures(ctx context.Context, registrations []string, callees bool) error {
 	for some := range slices.Chunk(registrations, v1alpha1.MaxRouterActivity) {
 		if err := p.readSomeFigures(ctx, some, callees); err != nil {
@@ -201,24 +206,26 @@ func (p *peer) readSomeFigures(ctx context.Context, registrations []string, call
 	return nil
 }
 
-// takeFigures keeps what a router has counted.
+// addSamples appends the counters that the router has reported to each procedure's window of samples.
 func (p *peer) takeFigures(now time.Time, all []v1alpha1.RouterProcedureFigures, callees bool) {
 	if p.figures == nil {
 		p.figures = map[Key]readingWindow{}
 	}
-	maps.DeleteFunc(p.figures, func(_ Key, r readingWindow) bool { return now.Sub(r[len(r)-1].At) > figuresOver }) // on no screen
+	// Drop the procedures without a recent sample, which no page shows any more.
+	maps.DeleteFunc(p.figures, func(_ Key, r readingWindow) bool { return now.Sub(r[len(r)-1].At) > figuresOver })
 	for _, f := range all {
 		one := &reading{Tally: view.TallyOf(f.Outcomes), times: f.Times, callees: f.Sessions, entries: f.Traffic, detailed: callees}
 		key := Key{Realm: f.Realm, Match: f.Match, URI: f.URI}
 		earlier := p.figures[key]
 		if len(earlier) > 0 && earlier.Last().Calls > one.Calls {
-			earlier = nil // the count began anew
+			earlier = nil // the router's counter was reset
 		}
 		p.figures[key] = earlier.Add(now, one, figuresOver)
 	}
 }
 
-// figures returns the figures of these procedures in the whole cluster. Those without any are left out.
+// figures returns the call statistics of the given procedures, summed over the connected routers. Procedures without data
+// are left out.
 func (h *hub) figures(of []Key, callees bool) []procedureFigures {
 	out := []procedureFigures{}
 	for _, key := range of {
@@ -253,7 +260,8 @@ func (h *hub) figures(of []Key, callees bool) []procedureFigures {
 	return out
 }
 
-// byCallee returns the figures of the callees, since the first reading that has them.
+// byCallee returns the call statistics of each callee, computed from the first sample in r with per-callee counters to the
+// last sample.
 func byCallee(r readingWindow) []calleeFigures {
 	r = r.From(func(one *reading) bool { return one.detailed })
 	seconds := r.Seconds(figuresFrom)

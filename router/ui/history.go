@@ -11,31 +11,32 @@ import (
 )
 
 const (
-	// shownIncidents is how many incidents a page gets.
+	// shownIncidents is the maximum number of incidents that are sent to a browser.
 	shownIncidents = 200
-	// keptHistories is how many runs of routers the hub has the history of. It keeps those of routers that are
-	// gone, because only they know what their callers noticed.
+	// keptHistories is the maximum number of incident histories that the hub keeps, one for each router process. Histories
+	// of stopped routers are kept too, because no other router has recorded the impact on their callers.
 	keptHistories = 2 * 64
-	// shownSubjects is how many subjects of an incident a page gets.
+	// shownSubjects is the maximum length of an incident's Subjects list when it is sent to a browser.
 	shownSubjects = 200
 )
 
-// historyView is what has happened in the cluster.
+// historyView is the cluster's list of incidents, as sent to a browser.
 type historyView struct {
-	// Since is when the oldest history began. It is zero if no router has one.
+	// Since is the start of the oldest router's incident history. It is zero if no router has reported a history.
 	Since time.Time `json:"since,omitzero"`
-	// Incidents are the latest ones, the newest first.
+	// Incidents lists the latest incidents, the newest first.
 	Incidents []incidentView `json:"incidents"`
 }
 
-// incidentView is an incident whose JSON includes the title and the further clauses.
+// incidentView adds an incident's Title and Clauses to its JSON, from which incidents.Incident omits them.
 type incidentView struct {
 	incidents.Incident
 	Title   string   `json:"title"`
 	Clauses []string `json:"clauses"`
 }
 
-// readHistory asks a router for its history, unless that is unchanged. Routers before 0.5.0 have none.
+// readHistory fetches the router's incident history if it has changed since the last fetch. Routers before 0.5.0 keep no
+// history.
 func (p *peer) readHistory(ctx context.Context) {
 	h := p.hub
 	path := "/v1/history"
@@ -66,7 +67,7 @@ func (p *peer) readHistory(ctx context.Context) {
 	h.each(func(page *page) { page.history = true })
 }
 
-// history returns the incidents in the histories of all routers. The result does not change.
+// history returns the incidents merged from the histories of all routers. The result is cached, and is never modified.
 func (h *hub) history() *historyView {
 	if h.merged != nil {
 		return h.merged

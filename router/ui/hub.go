@@ -14,52 +14,57 @@ import (
 )
 
 const (
-	// lookEvery is the time between two calls of Source.Look.
+	// discoveryInterval is the time between two calls of Source.Look, which lists the routers.
 	lookEvery = 2 * time.Second
-	// linger is how long the routers are followed after the last page was closed, so that a page that is
-	// opened again has the events of the meantime.
+	// linger is how long the routers' streams stay open after the last page was closed, so that a reopened page can show the
+	// events of the meantime.
 	linger = 5 * time.Minute
-	// fullStreams is how many routers report procedures and services. One is enough; the others replace it when it
-	// is lost.
+	// fullStreams is the number of routers whose state stream includes procedures and services. One is enough; the others
+	// are spares in case its stream breaks.
 	fullStreams = 3
-	// firstList is how long the others wait for the first of them: its list is what a new page shows.
+	// firstListTimeout is how long the spare streams with procedures are delayed at most, while the first such stream
+	// delivers the procedure list that a new page is waiting for.
 	firstList = time.Second
 )
 
-// hub has the state of the cluster for all pages.
+// hub collects the cluster's state from the routers, and distributes it to all open browser pages.
 type hub struct {
 	source Source
-	// rewindow wakes followWindows.
+	// windowsWake wakes the goroutine that runs followWindows.
 	rewindow chan struct{}
 
-	mu      sync.Mutex
-	running context.CancelFunc // nil while the routers are not followed
-	idle    *time.Timer        // runs while no page is open
+	mu sync.Mutex
+	// stopWatching stops the goroutines that read from the routers. It is nil while they are not running.
+	running context.CancelFunc
+	idle    *time.Timer // calls pause once no page has been open for linger
 	closed  bool
 	wg      sync.WaitGroup
 
 	cluster *Cluster
-	trouble string // why Look failed
+	trouble string // error of the last Source.Look, or ""
 	peers   map[string]*peer
-	speaker *peer // whose lists the pages show
-	// registered are the procedures with callees, declared those with a declaration.
-	registered   map[Key]v1alpha1.RouterProcedureState
-	declared     map[Key]Declaration
-	complete     bool           // a speaker was there once: changes are events from then on
-	listed       chan struct{}  // closed with complete
-	callees      map[string]int // by replica
+	speaker *peer // the router whose procedures and services the pages show
+	// registered holds the procedures that have callees, and declared the procedures that have a WampProcedure.
+	registered map[Key]v1alpha1.RouterProcedureState
+	declared   map[Key]Declaration
+	// complete is true once a router's full procedure list has been loaded. Later changes are recorded as events.
+	complete     bool
+	listed       chan struct{}  // closed when complete becomes true
+	callees      map[string]int // maps a router's name to its number of callees
 	rotations    map[uint64]*rotation
 	reported     view.Problems // the problems of procedures and services, from all routers
 	notes        map[Key]note
-	serviceNotes map[string]note // by WampService.ID
+	serviceNotes map[string]note // maps a WampService.ID to the service's worst problem
 	served       served
-	// live has the merged services with instances, by WampService.ID. It is nil after they have changed.
+	// live caches the result of liveServices: it maps a WampService.ID to the merged state of a service with instances. A
+	// change of any service resets it to nil.
 	live map[string]v1alpha1.RouterServiceState
-	// windows are those that were read, and windowed their procedures.
+	// windows maps each page's query for undeclared procedures to the router's last answer. windowed holds the procedures of
+	// all these answers.
 	windows   map[window]*windowContent
 	windowed  map[Key]v1alpha1.RouterProcedureState
-	histories map[string]*incidents.History // by member
-	merged    *historyView                  // of histories; nil after they have changed
+	histories map[string]*incidents.History // maps a member (one router process) to its incident history
+	merged    *historyView                  // caches the merged histories; nil after any has changed
 	journal   journal
 	pages     map[string]*page
 }
@@ -73,7 +78,7 @@ func newHub(source Source) *hub {
 	return h
 }
 
-// reset forgets what the routers reported.
+// reset discards the routers and the current state that they have reported. The journal and the incident histories are kept.
 func (h *hub) reset() {
 	h.speaker, h.complete, h.listed = nil, false, make(chan struct{})
 	h.peers, h.callees, h.rotations = map[string]*peer{}, map[string]int{}, map[uint64]*rotation{}
@@ -87,7 +92,7 @@ func (h *hub) reset() {
 	h.windowed = nil
 }
 
-// join adds a page and follows the routers from then on.
+// join adds a browser page, and starts reading from the routers if necessary. It returns false if the hub is closed.
 func (h *hub) join(p *page) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -117,7 +122,8 @@ func (h *hub) leave(p *page) {
 	}
 }
 
-// pause stops following the routers. What pages show is read anew when one is opened.
+// pause stops reading from the routers, unless a page is open. The cluster's state is loaded again when the next page is
+// opened.
 func (h *hub) pause() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -135,7 +141,7 @@ func (h *hub) stop() {
 	h.reset()
 }
 
-// close ends everything and waits for it.
+// close ends the streams of all pages and routers, and waits for the hub's goroutines.
 func (h *hub) close() {
 	h.mu.Lock()
 	if !h.closed {
@@ -152,7 +158,7 @@ func (h *hub) close() {
 	h.wg.Wait()
 }
 
-// look keeps the set of routers current.
+// discoverRouters calls Source.Look periodically and updates the hub's set of routers, until ctx is done.
 func (h *hub) look(ctx context.Context) {
 	again := time.NewTicker(lookEvery)
 	defer again.Stop()
@@ -161,7 +167,8 @@ func (h *hub) look(ctx context.Context) {
 		cluster, err := h.source.Look(limited)
 		cancel()
 		h.mu.Lock()
-		if ctx.Err() != nil { // checked with the lock: stop has reset the hub
+		// Check under the mutex, so that nothing is written to a hub that stop has reset.
+		if ctx.Err() != nil {
 			h.mu.Unlock()
 			return
 		}
@@ -183,7 +190,7 @@ func (h *hub) look(ctx context.Context) {
 	}
 }
 
-// found follows the routers that are new, and forgets those that are gone.
+// syncRouters starts reading from the routers that are new in cluster, and drops the routers that were removed or replaced.
 func (h *hub) found(ctx context.Context, cluster *Cluster) {
 	h.cluster = cluster
 	now := map[string]Router{}
@@ -220,7 +227,7 @@ func (h *hub) found(ctx context.Context, cluster *Cluster) {
 	}
 }
 
-// declare takes over the declarations, and notifies pages of those that have changed.
+// setDeclarations replaces the declared procedures, and notifies the pages of each procedure whose declaration has changed.
 func (h *hub) declare(all []Declaration) {
 	next := make(map[Key]Declaration, len(all))
 	for _, d := range all {
@@ -236,7 +243,7 @@ func (h *hub) declare(all []Declaration) {
 	h.declared = next
 }
 
-// each marks something as changed on all pages, and wakes them.
+// notifyPages calls mark on every open page to flag the changed data, and wakes the goroutine that sends the page's updates.
 func (h *hub) each(mark func(*page)) {
 	for _, p := range h.pages {
 		mark(p)
@@ -246,7 +253,7 @@ func (h *hub) each(mark func(*page)) {
 
 func (h *hub) changed(key Key) { h.each(func(p *page) { p.procedures[key] = struct{}{} }) }
 
-// sorted returns the peers by name, demo-2 before demo-10.
+// sorted returns the routers in natural order of their names: demo-2 before demo-10.
 func (h *hub) sorted() []*peer {
 	all := make([]*peer, 0, len(h.peers))
 	for _, p := range h.peers {
@@ -258,7 +265,8 @@ func (h *hub) sorted() []*peer {
 	return all
 }
 
-// wantsFull reports whether another router should report all procedures.
+// wantsFull reports whether p's state stream should include procedures and services. It should if fewer than fullStreams
+// other routers send them.
 func (h *hub) wantsFull(p *peer) bool {
 	n := 0
 	for _, other := range h.peers {
@@ -269,7 +277,8 @@ func (h *hub) wantsFull(p *peer) bool {
 	return n < fullStreams
 }
 
-// promote asks a further router for all procedures if none of those that were asked can be the speaker.
+// promote reopens the state stream of one more router so that it includes procedures and services. It does so only if none
+// of the routers that send them is usable as the source for the pages.
 func (h *hub) promote() {
 	peers := h.sorted()
 	if slices.ContainsFunc(peers, func(p *peer) bool { return p.promoted || p.speaks() && !h.isolated(p) }) {
@@ -284,7 +293,8 @@ func (h *hub) promote() {
 	}
 }
 
-// loading reports whether another router reports the first list of procedures.
+// loading reports whether the hub is still waiting for its first procedure list, and has requested it from a router other
+// than p.
 func (h *hub) loading(p *peer) bool {
 	for _, other := range h.peers {
 		if other != p && other.full {
@@ -294,13 +304,15 @@ func (h *hub) loading(p *peer) bool {
 	return false
 }
 
-// blind reports whether no router can be asked: the pages show what is declared.
+// noRouterAccess reports whether the Source provides access to no router's admin port. Pages then show only the declared
+// procedures.
 func (h *hub) blind() bool {
 	return h.cluster != nil && !slices.ContainsFunc(h.cluster.Routers, func(r Router) bool { return r.Get != nil })
 }
 
-// choose sets the speaker: the present one while it is heard, else another that reports all procedures. Without
-// one the pages keep what they have. A router that the others have lost is the last choice.
+// choosePrimary selects h.primary, the router whose procedures and services the pages show. It keeps the current router
+// while that is usable, and otherwise picks another with a full state stream. A router that is isolated from the others is
+// the last choice. If there is no candidate, the pages keep their data.
 func (h *hub) choose() {
 	fit := func(p *peer) bool { return p.speaks() && !h.isolated(p) }
 	if h.speaker != nil && fit(h.speaker) {
@@ -318,7 +330,7 @@ func (h *hub) choose() {
 		}
 		h.speaker = p
 		h.servicesChanged()
-		wake(p.hurry) // for readServed
+		wake(p.hurry) // so that poll reads the new primary's declared services at once
 		for key := range h.registered {
 			_, windowed := h.windowed[key]
 			if !p.streams(key) && (!windowed || p.totals == nil) {
@@ -337,7 +349,7 @@ func (h *hub) choose() {
 	}
 }
 
-// isolated reports whether most routers that serve do not have p among their members.
+// isolated reports whether a majority of the connected, ready routers do not list p as a member of the cluster.
 func (h *hub) isolated(p *peer) bool {
 	lead := 0
 	for _, other := range h.peers {
@@ -352,8 +364,8 @@ func (h *hub) isolated(p *peer) bool {
 	return lead < 0
 }
 
-// outdated reports whether next brings back a callee whose own router has reported its end. A new speaker
-// can be behind the previous one.
+// outdated reports whether next would add a callee again that the callee's own router has reported as gone. That can happen
+// after h.primary changes to a router that lags behind the previous one.
 func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 	return slices.ContainsFunc(next.Callees, func(c v1alpha1.RouterCalleeState) bool {
 		_, ended := h.journal.departures[formerCallee{key, c.Stamp}]
@@ -361,10 +373,12 @@ func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 	})
 }
 
-// apply shows a procedure as the speaker has it.
+// apply stores the state of a procedure as reported by h.primary. After the initial load, it also records the changes as
+// events.
 func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) { h.show(key, next, h.complete) }
 
-// show shows a procedure. With record, the difference to its last state consists of events.
+// updateProcedure stores the state of a procedure and notifies the pages, unless next is unchanged or outdated. If record is
+// true, it adds the differences from the previous state to the journal as events.
 func (h *hub) show(key Key, next v1alpha1.RouterProcedureState, record bool) {
 	last := h.registered[key]
 	if last.Invoke == next.Invoke && last.Active == next.Active && last.Service == next.Service && slices.Equal(last.Callees, next.Callees) || h.outdated(key, last, next) {

@@ -10,42 +10,43 @@ import (
 )
 
 const (
-	// journalSize is how many events are kept.
+	// journalSize is the maximum number of events in the journal.
 	journalSize = 20000
-	// departureKept is how long another router may still list a callee that has left its own.
+	// departureKept is how long the journal remembers that a callee has left its router. Other routers may still list the
+	// callee during that time.
 	departureKept = 6 * time.Second
 )
 
-// Event is something that has happened in the cluster.
+// Event is an entry in the page's event log: a router was lost or is back, or a callee joined, left or took over.
 type Event struct {
 	ID uint64 `json:"id"`
-	// At is in milliseconds since 1970.
+	// At is the time of the event, in Unix milliseconds.
 	At int64 `json:"at"`
-	// Kind is lost or back for a replica, and joined, left or takeover for a callee.
+	// Kind is "lost" or "back" for a router, and "joined", "left" or "takeover" for a callee.
 	Kind string `json:"kind"`
-	// Procedure is nil for events of replicas.
+	// Procedure is the callee's procedure. It is nil if the event is about a router.
 	Procedure *Key   `json:"procedure,omitempty"`
 	Replica   string `json:"replica"`
 	Session   uint64 `json:"session,omitempty"`
-	// Callee is the one that joined, left or took over.
+	// Callee is the callee that joined, left or took over.
 	Callee *v1alpha1.RouterCalleeState `json:"callee,omitempty"`
 	// Cause is the reason for a take-over, if the router reports it.
 	Cause v1alpha1.ActiveCause `json:"cause,omitempty"`
-	// From is the callee that had the calls before a take-over.
+	// From is the callee that was active before a take-over.
 	From *v1alpha1.RouterCalleeState `json:"from,omitempty"`
-	// Milliseconds is always 0. Routers learn when they notice that a callee has failed, and not when it
-	// failed, so they cannot tell how long a procedure was without service.
+	// Milliseconds is always 0. Routers know only when they detected a callee's failure, not when it happened, so they
+	// cannot measure how long a procedure was unavailable.
 	//
 	// Deprecated: Measure the time at a caller.
 	Milliseconds float64 `json:"milliseconds,omitempty"`
 }
 
-// journal has the latest events.
+// journal is a bounded log of the latest events about routers and callees.
 type journal struct {
 	last     uint64
 	events   []*Event
 	announce func(*Event)
-	// departures has when the router of a callee stopped listing it.
+	// departures maps a former callee to the time at which its own router stopped listing it.
 	departures map[formerCallee]time.Time
 }
 
@@ -66,7 +67,7 @@ func (j *journal) add(e Event) {
 	j.announce(&e)
 }
 
-// of returns the latest events of a procedure, the newest first.
+// eventsOf returns up to limit of a procedure's latest events, the newest first.
 func (j *journal) of(key Key, most int) []Event {
 	out := []Event{}
 	for _, e := range slices.Backward(j.events) {
@@ -79,7 +80,7 @@ func (j *journal) of(key Key, most int) []Event {
 	return out
 }
 
-// departed notes which of its own callees a router does not list any more.
+// recordDepartures records the departure of each callee that was connected to router, and is in before but not in after.
 func (j *journal) departed(key Key, router string, before, after []v1alpha1.RouterCalleeState) {
 	for _, c := range before {
 		if c.Replica == router && !listed(after, c) {
@@ -88,12 +89,13 @@ func (j *journal) departed(key Key, router string, before, after []v1alpha1.Rout
 	}
 }
 
-// prune forgets the departures that all routers have learned of.
+// prune deletes the departures that are older than departureKept. By then, all routers should have removed those callees.
 func (j *journal) prune() {
 	maps.DeleteFunc(j.departures, func(_ formerCallee, at time.Time) bool { return time.Since(at) > departureKept })
 }
 
-// record adds the events of a change of a procedure.
+// record compares two states of a procedure, and adds an event to the journal for each callee that left, joined or took
+// over.
 func (h *hub) record(key Key, last, next v1alpha1.RouterProcedureState) {
 	for _, c := range last.Callees {
 		if !listed(next.Callees, c) {
@@ -116,14 +118,16 @@ func (h *hub) record(key Key, last, next v1alpha1.RouterProcedureState) {
 	h.journal.add(e)
 }
 
-// listed reports whether a callee is on a list. It may have been ejected or admitted meanwhile.
+// listed reports whether callees contains c. It compares only the identifying fields, because the callee may have been
+// ejected or readmitted meanwhile.
 func listed(callees []v1alpha1.RouterCalleeState, c v1alpha1.RouterCalleeState) bool {
 	return slices.ContainsFunc(callees, func(other v1alpha1.RouterCalleeState) bool {
 		return other.Stamp == c.Stamp && other.Session == c.Session
 	})
 }
 
-// active returns the callee that gets all calls; nil if there is none or the policy shares them.
+// active returns the callee that gets all calls of p. It returns nil if there is none, or if the invocation policy spreads
+// the calls over the callees.
 func active(p v1alpha1.RouterProcedureState) *v1alpha1.RouterCalleeState {
 	return view.Procedure{Invoke: p.Invoke, Callees: p.Callees, ActiveStamp: p.Active}.Active()
 }

@@ -8,16 +8,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// load is the calls of a declared procedure that callees work on, and those that wait.
+// load holds the numbers of running and waiting calls of a declared procedure.
 type load struct{ running, waiting int }
 
-// followLoad keeps the load that a router counts current.
+// followLoad keeps p.load up to date from the router's load stream, which it reopens until ctx is done.
 func (p *peer) followLoad(ctx context.Context) {
 	for {
 		err := view.Follow(ctx, p.Get, "/v1/load?watch=true", func(line *v1alpha1.RouterLoad) { p.takeLoad(ctx, line) })
 		pause := 10 * retry
 		if isUnknownPath(err) {
-			pause = time.Minute // the version of the router does not report it
+			pause = time.Minute // the router's version lacks GET /v1/load
 		}
 		select {
 		case <-ctx.Done():

@@ -9,13 +9,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// recentEvents is how many events a page gets when it is opened, and at most in one message.
+// recentEvents is the maximum number of events in one message to a browser, including the past events that a newly opened
+// page receives.
 const recentEvents = 200
 
-// figuresInterval is the shortest time between two messages with figures: a screen has many.
+// figuresInterval is the shortest time between two messages with call statistics, which are large because a page shows many
+// procedures.
 const figuresInterval = time.Second
 
-// page is an open page in a browser, with what has changed since its last message. The mutex of the hub guards it.
+// page is the server's state for one page that is open in a browser. It tracks which data has changed since the last message
+// to that page. hub.mu guards it.
 type page struct {
 	id    string
 	woken chan struct{}
@@ -25,26 +28,27 @@ type page struct {
 	services, history, window     bool
 	procedures                    map[Key]struct{}
 	events                        []*Event
-	// figures reports that there are new figures. They are sent at most once in figuresInterval.
+	// figures is true if there are new call statistics to send. They are sent at most once per figuresInterval.
 	figures     bool
 	figuresSent time.Time
 	screen
 }
 
-// screen is what a page shows: no more is asked of the routers.
+// screen describes the content that is currently visible on a browser page. The routers are polled only for that content.
 type screen struct {
 	Hidden bool `json:"hidden"`
-	// Registrations are those whose turns are wanted, and Procedures those whose figures are.
+	// Registrations lists the procedures whose round-robin rotations the page shows, and Procedures the procedures whose
+	// call statistics it shows.
 	Registrations []uint64 `json:"registrations"`
 	Procedures    []Key    `json:"procedures"`
-	// Callees reports that the figures of the callees are wanted, too.
+	// Callees is true if the page also shows the call statistics of each callee.
 	Callees bool `json:"callees"`
-	// Service is the WampService.ID of the service that the page shows alone, if any.
+	// Service is the WampService.ID of the service whose detail view is open, or "".
 	Service string `json:"service"`
-	// Ranked reports that procedures are sorted by their figures. Those of all procedures are wanted then, or of all
-	// that belong to Service.
+	// Ranked is true if the page sorts procedures by their call statistics. It then needs the statistics of all declared
+	// procedures or, if Service is set, of all procedures of that service.
 	Ranked bool `json:"ranked"`
-	// Window is the undeclared procedures that are wanted.
+	// Window selects the undeclared procedures that the page shows.
 	Window window `json:"window"`
 }
 
@@ -76,25 +80,25 @@ func (p *page) event(e *Event) {
 	p.events = append(p.events, e)
 }
 
-// message is what a page gets: what has changed.
+// message is one server-sent event for a browser page. It contains only the data that has changed.
 type message struct {
-	// Page identifies the page in POST watch. It is in the first message.
+	// Page is the id that the browser sends back in POST /watch. Only the first message contains it.
 	Page    string       `json:"page,omitempty"`
 	Cluster *clusterView `json:"cluster,omitempty"`
-	// Services and History replace those that the page has.
+	// Services and History, if present, replace the browser's copies completely.
 	Services []serviceView `json:"services,omitzero"`
 	History  *historyView  `json:"history,omitempty"`
-	// All reports that procedures which are not listed do not exist.
+	// All is true if Procedures is the complete list, so that the browser must drop all other procedures.
 	All        bool            `json:"all,omitempty"`
 	Procedures []procedureView `json:"procedures,omitempty"`
 	Window     *windowView     `json:"window,omitempty"`
 	Activity   *activityView   `json:"activity,omitempty"`
 	Events     []Event         `json:"events,omitempty"`
-	// Figures are those of the declared procedures on the screen.
+	// Figures holds the call statistics of the declared procedures that the page shows.
 	Figures []procedureFigures `json:"figures,omitzero"`
 }
 
-// procedureView is a procedure; it is gone without callees and declaration.
+// procedureView is a procedure as sent to a browser. If both Callees and Declared are empty, the procedure was removed.
 type procedureView struct {
 	Key
 	Invoke       v1alpha1.InvocationPolicy `json:"invoke,omitempty"`
@@ -102,24 +106,26 @@ type procedureView struct {
 	Callees      []calleeView              `json:"callees,omitempty"`
 	Declared     string                    `json:"declared,omitempty"`
 	Note         string                    `json:"note,omitempty"`
-	// Severity is that of Note.
+	// Severity is the severity of the problem that Note describes.
 	Severity severity `json:"severity,omitempty"`
 	Rule     string   `json:"rule,omitempty"`
 	// Service is the WampService.ID of the service that the procedure belongs to.
 	Service string `json:"service,omitempty"`
-	// Active is the stamp of the callee that gets all calls, or 0.
+	// Active identifies the callee that gets all calls, by the Stamp of its registration. It is 0 if there is no such
+	// callee.
 	Active uint64 `json:"active,omitempty"`
-	// ScaledToZero reports that the procedure has no callee, needs none, and has no Note.
+	// ScaledToZero is true if the procedure has no callee, its declaration allows that, and Note reports no problem.
 	ScaledToZero bool `json:"scaledToZero,omitempty"`
 }
 
 type calleeView struct {
 	v1alpha1.RouterCalleeState
-	// Role is the result of view.RoleOfCallee.
+	// Role is the callee's role as displayed, such as active or standby; see view.RoleOfCallee.
 	Role string `json:"role"`
 }
 
-// activityView is what changes with calls: the counters of the replicas, and the rotations on the screen.
+// activityView holds the data that changes with every call: each router's call counters, and the visible round-robin
+// rotations.
 type activityView struct {
 	Replicas  map[string]counters `json:"replicas"`
 	Rotations map[uint64]turns    `json:"rotations,omitempty"`
@@ -132,14 +138,15 @@ type counters struct {
 }
 
 type turns struct {
-	// Last is the stamp of the callee that got the last turn.
+	// Last identifies the callee that got the latest call, by the Stamp of its registration.
 	Last  uint64  `json:"last"`
 	Count uint64  `json:"count"`
 	Rate  float64 `json:"rate"`
 	Owner string  `json:"owner"`
 }
 
-// take returns what has changed for a page, and notes that it has it. Nil: nothing.
+// nextMessage returns a message with the changes that p has not received yet, and marks them as sent. It returns nil if
+// there are none.
 func (h *hub) take(p *page) *message {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -147,7 +154,7 @@ func (h *hub) take(p *page) *message {
 	if p.cluster && (h.cluster != nil || h.trouble != "") {
 		m.Cluster = h.view()
 	}
-	// Without a speaker, pages keep the services that they have.
+	// While no router supplies the services, send none, so that the browser keeps its last list.
 	if p.services && (h.speaker != nil && h.served.index != nil || h.blind()) {
 		m.Services = h.services(p.Service)
 		p.services = false
@@ -245,7 +252,8 @@ func (h *hub) activity(s *screen) *activityView {
 	return out
 }
 
-// watch sets what is on the screen of a page. It reports false if there is no such page.
+// setScreen records the content that is visible on page id, and triggers polls for it. It returns false if there is no such
+// page.
 func (h *hub) watch(id string, s screen) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -12,54 +12,59 @@ import (
 )
 
 const (
-	// retry is the first pause before a stream is opened again. It doubles up to 20 times that.
+	// initialBackoff is the first pause before a broken state stream is reopened. The pause doubles up to 20 times this
+	// value.
 	retry = 100 * time.Millisecond
-	// patience is how long a router may take for an answer that is not a stream.
+	// requestTimeout is the timeout of a request to a router, except for streams.
 	patience = 5 * time.Second
 )
 
 // errPromoted ends a state stream that is to be opened again with procedures and services.
 var errPromoted = errors.New("the stream is replaced by a full one")
 
-// peer is a router that the hub follows. The mutex of the hub guards it.
+// peer holds the streams and the last reported state of one router. hub.mu guards it.
 type peer struct {
 	Router
 	hub    *hub
 	cancel context.CancelFunc
 	// endStream ends the current state stream.
 	endStream context.CancelCauseFunc
-	// promoted reports that a full stream replaces the one that the router has had, and has not sent its lists yet.
+	// promoted is true while the router's state stream is being reopened to include procedures and services, until the new
+	// stream has delivered them.
 	promoted bool
 
 	connected bool
-	trouble   string // why it is not connected
+	trouble   string // why the router is not connected
 	lostAt    time.Time
-	full      bool // it reports procedures and services
+	full      bool // true if the state stream includes procedures and services
 	report    view.Report
-	// totals is nil if the stream has the undeclared procedures too, as before 0.6.0.
+	// totals holds the router's counts of procedures and registrations. It is nil for routers before 0.6.0, whose state
+	// stream includes the undeclared procedures instead.
 	totals   *view.Totals
-	ended    *view.EndedCalls // nil until the router has answered
+	ended    *view.EndedCalls // the router's failed and slow calls; nil until first fetched
 	links    []v1alpha1.RouterLinkState
-	reported *view.Problems // nil until the router has answered
+	reported *view.Problems // the router's list of problems; nil until first fetched
 	activity activity
-	load     map[Key]load // without those that have none, except for the entries of services
-	figures  map[Key]readingWindow
-	recount  chan struct{} // wakes followFigures
-	hurry    chan struct{} // wakes poll
+	// load maps a procedure to its running and waiting calls. Idle procedures are left out, except for the entries of
+	// WampServices.
+	load    map[Key]load
+	figures map[Key]readingWindow
+	recount chan struct{} // wakes followFigures
+	hurry   chan struct{} // wakes poll
 }
 
-// speaks reports whether pages can show the lists of this router.
+// canBePrimary reports whether this router can supply the procedures and services that the pages show.
 func (p *peer) speaks() bool {
 	return p.connected && p.full && (p.report.Router.Ready || p.report.Router.Draining)
 }
 
-// streams reports whether the state stream of the router has a procedure.
+// streams reports whether the router's state stream currently lists the procedure key.
 func (p *peer) streams(key Key) bool {
 	_, listed := p.report.Procedures[key.inView()]
 	return listed
 }
 
-// follow keeps the state stream open.
+// follow reads the router's state stream, and reopens it with backoff until ctx is done.
 func (p *peer) follow(ctx context.Context) {
 	pause := retry
 	for {
@@ -85,7 +90,7 @@ func (p *peer) follow(ctx context.Context) {
 	}
 }
 
-// streamState reads the state stream until it ends, which is always an error.
+// streamState opens the router's state stream and applies its lines until the stream ends. It always returns an error.
 func (p *peer) streamState(ctx context.Context) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
@@ -109,7 +114,7 @@ func (p *peer) streamState(ctx context.Context) error {
 	return view.Follow(ctx, p.Get, path, func(line *view.State) { p.take(ctx, line) })
 }
 
-// take applies a line of the stream.
+// applyLine merges a line of the router's state stream into p.report, and passes the changes on to the pages.
 func (p *peer) take(ctx context.Context, line *view.State) {
 	h := p.hub
 	h.mu.Lock()
@@ -152,12 +157,13 @@ func (p *peer) take(ctx context.Context, line *view.State) {
 		return
 	}
 	if h.speaker == p {
-		h.speaker = nil // it may have another list than before
+		// The router's whole procedure list may have changed, so make choosePrimary load a list again.
+		h.speaker = nil
 	}
 	h.choose()
 }
 
-// lost notes that a router is not heard any more.
+// markDisconnected records that p's state stream has ended for the reason why, and notifies the pages.
 func (h *hub) lost(p *peer, why string) {
 	if p.connected {
 		p.connected, p.full, p.lostAt = false, false, time.Now()
@@ -175,10 +181,10 @@ func (h *hub) lost(p *peer, why string) {
 	h.each(func(page *page) { page.cluster, page.activity, page.figures = true, true, true })
 }
 
-// isUnknownPath reports whether a router is of a version that does not serve a path.
+// isUnknownPath reports whether err is an HTTP 404, which means that the router's version lacks the endpoint.
 func isUnknownPath(err error) bool { return view.HasStatus(err, http.StatusNotFound) }
 
-// ask requests a path once.
+// fetch sends one GET request for path to the router's admin port, and decodes the JSON response.
 func ask[T any](ctx context.Context, p *peer, path string) (*T, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -190,7 +196,7 @@ func ask[T any](ctx context.Context, p *peer, path string) (*T, error) {
 	return out, nil
 }
 
-// members returns the routers that this one has among the members of the cluster.
+// members returns the names of the routers that p lists as members of the cluster.
 func (p *peer) members() []string {
 	if p.report.Router == nil {
 		return nil
@@ -198,5 +204,5 @@ func (p *peer) members() []string {
 	return p.report.Router.Members
 }
 
-// sees reports whether a router has another one among the members of the cluster.
+// sees reports whether p lists the router named replica as a member of the cluster.
 func (p *peer) sees(replica string) bool { return slices.Contains(p.members(), replica) }

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// Private serves a page at a path that cannot be guessed. It is for programs that read with the rights of their user:
-// others on the machine reach the port, too.
+// Private serves a page at a path that cannot be guessed. It protects programs that read the cluster with their user's
+// credentials, because other users of the machine can connect to the port too.
 type Private struct {
 	handler http.Handler
 	page    http.Handler
@@ -18,18 +18,18 @@ type Private struct {
 	claimed atomic.Bool
 }
 
-// NewPrivate returns the page with a new path.
+// NewPrivate returns a Private that serves page at a new random path.
 func NewPrivate(page http.Handler) *Private {
 	p := &Private{page: page, secret: rand.Text(), ticket: rand.Text()}
 	p.handler = guard(http.HandlerFunc(p.serve))
 	return p
 }
 
-// Path returns the path of the page.
+// Path returns the secret URL path at which the page is served.
 func (p *Private) Path() string { return "/" + p.secret + "/" }
 
-// Once returns a path that leads to the page for one request. Others can read it in the list of processes when a browser
-// is started with it.
+// Once returns a single-use path that redirects to the page. Use it to start a browser, whose command line other users can
+// read in the process list.
 func (p *Private) Once() string { return "/open/" + p.ticket }
 
 // ServeHTTP implements http.Handler.

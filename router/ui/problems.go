@@ -26,7 +26,8 @@ func (p *peer) readProblems(ctx context.Context) {
 	h.mergeProblems()
 }
 
-// mergeProblems combines what the routers have reported, and notifies the pages.
+// mergeProblems merges the problem lists of the connected routers, updates the worst problem of each procedure and service,
+// and notifies the pages.
 func (h *hub) mergeProblems() {
 	answers := map[string]*view.Problems{}
 	for name, p := range h.peers {
@@ -68,8 +69,8 @@ func (h *hub) mergeProblems() {
 	h.servicesChanged()
 }
 
-// affectedProcedures returns the procedures that a problem names. Below a service's pattern, failed calls count only against the
-// URIs that were called.
+// affectedProcedures returns the procedures on which the page shows problem. If calls that match a service's pattern have
+// failed, that is the pattern and the URIs of those calls, but not the pattern's other procedures.
 func affectedProcedures(problem *view.Problem) []Key {
 	if !problem.IsProcedure() {
 		return nil
@@ -97,17 +98,17 @@ type note struct {
 	severity severity
 }
 
-// severity is how much a problem matters. It is empty for no problem.
+// severity is the level at which the page displays a problem. It is empty if there is no problem.
 type severity string
 
 const (
-	// failing means that calls fail, or that nothing is known about them.
+	// failing means that calls fail, or that the cluster's state cannot be read.
 	failing severity = "error"
 	// degraded means that calls are served, and something needs attention.
 	degraded severity = "warning"
-	// atRisk is a result of view.Concentrations or view.SurplusRisks.
+	// atRisk marks a risk that does not affect calls yet: surplus routers, or a dependency on a single router.
 	atRisk severity = "risk"
-	// noticed is a result of view.Notices.
+	// informational marks a notice, which needs no action.
 	noticed severity = "notice"
 )
 
@@ -118,16 +119,16 @@ func severityOf(reason view.Reason) severity {
 	return degraded
 }
 
-// problemView is a problem with what can be done about it.
+// problemView is a problem as sent to a browser, with its severity and the commands that may help.
 type problemView struct {
 	Problem
 	Severity severity  `json:"severity"`
 	Commands []command `json:"commands,omitempty"`
-	// Calls reports that the list of failed calls has details.
+	// Calls is true if the page's list of failed calls shows details of this problem.
 	Calls bool `json:"calls,omitempty"`
 }
 
-// routerStates returns those of the connected routers, by name.
+// routerStates maps the name of each connected router to its last reported state.
 func (h *hub) routerStates() map[string]*v1alpha1.RouterReplicaState {
 	states := map[string]*v1alpha1.RouterReplicaState{}
 	for name, p := range h.peers {
@@ -138,8 +139,8 @@ func (h *hub) routerStates() map[string]*v1alpha1.RouterReplicaState {
 	return states
 }
 
-// problems returns what needs attention. An unreadable cluster and lost routers come first, since they often cause the other
-// problems. Those follow by severity, and routers come before procedures.
+// problems returns all problems in display order. An unreadable cluster and unreachable routers come first, since they often
+// cause the other problems. The rest is sorted by severity, and within a severity routers come before procedures.
 func (h *hub) problems() []problemView {
 	first := []problemView{}
 	var out []problemView
@@ -181,7 +182,7 @@ func (h *hub) problems() []problemView {
 	return append(first, out...)
 }
 
-// risks returns surplus routers, and the services and clients that depend on one router.
+// risks returns warnings about surplus routers, and about services and clients that depend on a single router.
 func (h *hub) risks() []problemView {
 	live := slices.SortedFunc(maps.Values(h.liveServices()), func(a, b v1alpha1.RouterServiceState) int { return cmp.Compare(a.Service, b.Service) })
 	out := []problemView{}
@@ -204,7 +205,7 @@ func (h *hub) risks() []problemView {
 func shown(p *view.Problem) problemView {
 	out := problemView{Problem: Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Service: p.Service}, Severity: severityOf(p.Reason)}
 	out.Calls = p.Reason == view.CallsFail || p.Reason == view.CallsUnserved || p.Reason == view.CallsDenied
-	// The pattern of a service is no registered procedure, so its problem is shown with the service.
+	// A service's URI pattern is not a registered procedure, so link its problem only to the service.
 	if p.IsProcedure() && (p.Service == "" || p.Match == v1alpha1.MatchExact) {
 		out.Procedure = &Key{Realm: p.Realm, Match: p.Match, URI: p.URI}
 	}

@@ -12,24 +12,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// slowRouter is how long a request to all routers waits for one of them.
+// fetchAllTimeout is how long a request to all routers waits for the slowest router.
 const slowRouter = 3 * time.Second
 
-// seriesView is the calls of the last minutes in the whole cluster, or those of one subject.
+// seriesView is the time series of the last minutes' calls, for the page's charts. It covers the whole cluster, or one
+// service or procedure.
 type seriesView struct {
 	// Step and Length are in seconds.
 	Step   int64 `json:"step"`
 	Length int64 `json:"length"`
-	// Points has one for each step that a router knows, the oldest first.
+	// Points holds one point for each Step in the period that the routers cover, the oldest first.
 	Points []view.Point `json:"points"`
-	// Routers has the series of each router without Recent. It is empty for a subject.
+	// Routers maps a router's name to its own series, with Recent cleared. It is empty if the request selects a service or
+	// procedure.
 	Routers map[string]*view.Series `json:"routers"`
-	// Recent has the calls of each subject in the last RecentSeconds.
+	// Recent holds the call counts of each service or procedure in the last RecentSeconds.
 	Recent        []view.RecentCalls `json:"recent"`
 	RecentSeconds int64              `json:"recentSeconds"`
 }
 
-// series serves the sum of the series of all routers. The query is that of GET /v1/series.
+// series handles GET /series. It responds with the sum of all routers' time series, and accepts the same query as a router's
+// GET /v1/series.
 func (s *Server) series(w http.ResponseWriter, r *http.Request) {
 	query := url.Values{}
 	for _, name := range []string{"realm", "service", "uri", "match"} {
@@ -63,7 +66,8 @@ func sumSeries(answers map[string]*view.Series) *seriesView {
 	recent := map[view.Subject]view.RecentCalls{}
 	for _, series := range answers {
 		first = min(first, series.First)
-		if series.Latest == newest-step { // it has not ended the newest step yet, which would look like a drop
+		// This router has not finished the newest step. Omit that step, whose partial sum would look like a drop.
+		if series.Latest == newest-step {
 			last = series.Latest
 		}
 		for _, point := range series.Points {
@@ -89,7 +93,8 @@ func sumSeries(answers map[string]*view.Series) *seriesView {
 	return out
 }
 
-// askAll requests a path from the connected routers that wanted selects. It returns the answers by router.
+// fetchAll requests path from each connected router for which wanted returns true. It returns a map from router names to the
+// successful responses.
 func askAll[T any](ctx context.Context, h *hub, path string, wanted func(*peer) bool) map[string]*T {
 	h.mu.Lock()
 	peers := maps.Clone(h.peers)
@@ -97,12 +102,13 @@ func askAll[T any](ctx context.Context, h *hub, path string, wanted func(*peer) 
 	h.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, slowRouter)
 	defer cancel()
-	// The page shows routers that do not answer in another place.
+	// Ignore errors, because the page reports unreachable routers elsewhere.
 	answers, _ := view.AskAll(peers, len(peers), func(p *peer) (*T, error) { return ask[T](ctx, p, path) })
 	return answers
 }
 
-// realm serves the sessions and topics of a realm. The age of a session is known only to its own router.
+// realm handles GET /realm. It responds with the sessions and topics of a realm. Join times are fetched from each session's
+// own router, because no other router stores them.
 func (s *Server) realm(w http.ResponseWriter, r *http.Request) {
 	path := "/v1/realm?" + url.Values{"realm": {r.URL.Query().Get("realm")}, "match": {r.URL.Query().Get("match")}}.Encode()
 	realm, err := one[v1alpha1.RouterRealm](r.Context(), s.hub, path)

@@ -23,21 +23,22 @@ import (
 var embedded embed.FS
 
 const (
-	// writeTimeout is how long a page may read nothing before its stream is closed.
+	// writeTimeout is how long a write to a browser may stall before its event stream is closed.
 	writeTimeout = 10 * time.Second
 	heartbeat    = 15 * time.Second
-	// messageInterval is the shortest time between two messages to a page, and activityEvery that of counters and turns.
+	// messageInterval is the shortest time between two messages to a page. activityEvery is the interval at which updated
+	// counters are sent if no other change triggers a message.
 	messageInterval = 40 * time.Millisecond
 	activityEvery   = 500 * time.Millisecond
 )
 
-// Server serves the page. It is an http.Handler; all its paths are relative to where it is.
+// Server is an http.Handler that serves the page. The page uses only relative URLs, so it can be mounted at any path.
 type Server struct {
 	hub     *hub
 	handler http.Handler
 }
 
-// New returns the page of a cluster. Close ends it.
+// New returns a Server that shows the cluster described by source. Call Close to stop it.
 func New(source Source) *Server {
 	s := &Server{hub: newHub(source)}
 	assets, err := fs.Sub(embedded, "assets")
@@ -62,11 +63,11 @@ func New(source Source) *Server {
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handler.ServeHTTP(w, r) }
 
-// Close ends the streams of all pages, and stops following the routers.
+// Close ends the event streams of all open pages, and stops reading from the routers.
 func (s *Server) Close() { s.hub.close() }
 
-// guard sets the headers that keep other pages out, and refuses requests with a host name: another page could have
-// bound its own name to this address.
+// guard sets the security headers that isolate the page from other sites. To prevent DNS rebinding, it refuses requests
+// whose Host is neither an IP address nor localhost.
 func guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)
@@ -96,7 +97,7 @@ func trimBrackets(host string) string {
 	return host
 }
 
-// events serves the stream of changes.
+// events handles GET /events, which streams the cluster's changes to a browser as server-sent events.
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	p := newPage(rand.Text())
 	if !s.hub.join(p) {
@@ -134,7 +135,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		if err != nil || write(bytes.Join([][]byte{[]byte("data: "), line, []byte("\n\n")}, nil)) != nil {
 			return
 		}
-		select { // several changes in a short time make one message
+		select { // pause, so that a burst of changes is sent as one message
 		case <-r.Context().Done():
 			return
 		case <-time.After(messageInterval):
@@ -142,7 +143,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// watch takes what is on the screen of a page, so that no more is asked of the routers.
+// watch handles POST /watch, with which a page reports its visible content. The routers are polled only for that content.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 	var body struct {
 		Page string `json:"page"`
@@ -161,7 +162,7 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// procedure serves the callees of a procedure with their names, and its latest events.
+// procedure handles GET /procedure. It responds with a procedure's callees, including their names, and its latest events.
 func (s *Server) procedure(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	key := Key{Realm: query.Get("realm"), Match: v1alpha1.MatchPolicy(query.Get("match")), URI: query.Get("uri")}
@@ -179,7 +180,7 @@ func (s *Server) procedure(w http.ResponseWriter, r *http.Request) {
 
 var errNoRouter = errors.New("no router is connected")
 
-// one requests a path from the router whose lists are shown.
+// fetchFromPrimary requests path from the router whose procedures and services the pages show.
 func one[T any](ctx context.Context, h *hub, path string) (*T, error) {
 	h.mu.Lock()
 	p := h.speaker

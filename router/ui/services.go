@@ -11,37 +11,39 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// served is what the speaker has loaded, as far as its state stream does not report it.
+// served holds the realms and WampServices that the hub's primary router has loaded. They are fetched separately, because
+// the state stream does not include them.
 type served struct {
-	// hash is that of the documents that the rest was read from.
+	// hash identifies the configuration snapshot from which the other fields were read.
 	hash     string
 	realms   []string
-	services map[string]*v1alpha1.WampService // by WampService.ID
+	services map[string]*v1alpha1.WampService // keyed by WampService.ID
 	index    *services.Index                  // nil until the services were read
 }
 
-// serviceView is a WampService, with or without instances.
+// serviceView is a declared WampService as sent to a browser. The service may have no instances.
 type serviceView struct {
 	Service string                    `json:"service"`
 	Realm   string                    `json:"realm"`
 	Invoke  v1alpha1.InvocationPolicy `json:"invoke"`
-	// Severity and State are those of its worst problem. Without one, Severity is empty.
+	// Severity and State describe the service's worst problem. If it has no problem, Severity is empty.
 	Severity   severity `json:"severity,omitempty"`
 	State      string   `json:"state"`
 	Procedures int      `json:"procedures"`
 	Instances  int      `json:"instances"`
-	// Holder is the active instance or, where instances share the calls, the one that may have the lease.
+	// Holder is the name of the active instance. If the instances share the calls, it names the instance that is entitled to
+	// the job's lease.
 	Holder string              `json:"holder,omitempty"`
 	Term   uint64              `json:"term,omitempty"`
 	Lease  v1alpha1.LeaseState `json:"lease,omitempty"`
-	// Detail is only there for the service that a page shows alone.
+	// Detail is set only for the service whose detail view is open.
 	Detail *serviceDetail `json:"detail,omitempty"`
 }
 
 type serviceDetail struct {
 	Exclusive bool           `json:"exclusive"`
 	Instances []instanceView `json:"instances"`
-	// Entries are those of spec.procedures. Routers count calls by them.
+	// Entries lists the URIs and patterns in spec.procedures. Routers count calls per entry.
 	Entries      []Key                   `json:"entries"`
 	Missing      []string                `json:"missing,omitempty"`
 	MissingCount int                     `json:"missingCount"`
@@ -51,7 +53,7 @@ type serviceDetail struct {
 
 type instanceView struct {
 	v1alpha1.RouterInstanceState
-	// Role is the result of view.RoleOf.
+	// Role is the instance's role as displayed, such as active or standby; see view.RoleOf.
 	Role   string `json:"role"`
 	Holder bool   `json:"holder,omitempty"`
 }
@@ -60,11 +62,12 @@ func (h *hub) servicesChanged() {
 	h.live = nil
 	h.each(func(p *page) {
 		p.services = true
-		p.cluster = true // its risks depend on the instances
+		p.cluster = true // the cluster view's Risks depend on the services' instances
 	})
 }
 
-// staleDocuments returns the hash of the documents that a router serves, and reports whether pages need them.
+// staleDocuments returns the hash of the snapshot that p has loaded, and reports whether h.served must be fetched again. It
+// returns "" and false unless p is h.primary.
 func (h *hub) staleDocuments(p *peer) (hash string, stale bool) {
 	if h.speaker != p {
 		return "", false
@@ -73,7 +76,7 @@ func (h *hub) staleDocuments(p *peer) (hash string, stale bool) {
 	return hash, hash != h.served.hash || h.served.index == nil
 }
 
-// readServed reads the declared services if the router is the speaker and its documents have changed.
+// readServed fetches the realms and declared services if p is the hub's primary router and its snapshot has changed.
 func (p *peer) readServed(ctx context.Context) {
 	h := p.hub
 	h.mu.Lock()
@@ -120,7 +123,7 @@ func (h *hub) serviceOf(key Key) string {
 	return service.ID()
 }
 
-// liveServices returns the services with instances, by WampService.ID.
+// liveServices maps the WampService.ID of each service with instances to its state, merged from the routers' reports.
 func (h *hub) liveServices() map[string]v1alpha1.RouterServiceState {
 	if h.speaker == nil || h.live != nil {
 		return h.live
@@ -144,7 +147,7 @@ func (h *hub) liveServices() map[string]v1alpha1.RouterServiceState {
 	return h.live
 }
 
-// services returns the declared services, sorted by name. The one with the id detailed has its details.
+// services returns the declared services, sorted by id. Detail is set only for the service whose id equals detailed.
 func (h *hub) services(detailed string) []serviceView {
 	ofFailures := map[string][]view.Problem{}
 	for _, problem := range h.reported.Problems {
@@ -160,7 +163,7 @@ func (h *hub) services(detailed string) []serviceView {
 			Service: id, Realm: declared.Spec.Realm, Invoke: declared.Spec.Invoke, State: "healthy",
 			Procedures: state.Procedures, Instances: len(state.Instances) + state.Omitted, Term: state.Term, Lease: state.Lease,
 		}
-		// The stream is ahead of the problems that routers report, so the instances are judged here.
+		// Evaluate the instances here, because the state stream is more current than the routers' polled problem lists.
 		found := view.NewProblems(append(view.JudgeService(declared, &state), ofFailures[id]...)).Problems
 		switch {
 		case len(found) > 0:
@@ -205,7 +208,8 @@ func (h *hub) serviceDetail(declared *v1alpha1.WampService, state *v1alpha1.Rout
 			required = append(required, entry.URI)
 		}
 	}
-	if len(state.Instances) == 0 { // the stream has nothing about such a service
+	// The state stream omits a service without instances, so derive its missing procedures from the spec.
+	if len(state.Instances) == 0 {
 		slices.Sort(required)
 		out.MissingCount = len(required)
 		out.Missing = required[:min(len(required), v1alpha1.MaxMissingProcedures)]

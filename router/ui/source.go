@@ -9,37 +9,38 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// Source is the cluster that the page shows.
+// Source discovers the routers and declarations of the cluster that the page shows.
 type Source interface {
-	// Look returns the routers as they are now. The hub calls it every few seconds.
+	// Look returns the cluster's current routers and declarations. The Server calls it every few seconds.
 	Look(ctx context.Context) (*Cluster, error)
 }
 
-// Cluster is a set of routers, with what is known of them from elsewhere.
+// Cluster describes a set of routers with the information that a Source provides, for example from Kubernetes.
 type Cluster struct {
 	// Name is the title of the page.
 	Name string
-	// Replicas is how many routers there should be.
+	// Replicas is the desired number of routers.
 	Replicas int
 	Routers  []Router
-	// Problems are what needs attention, the most important one first.
+	// Problems lists the problems that the Source has found, the most important first.
 	Problems []Problem
-	// Declared are the procedures that are declared. Known reports whether they are known.
+	// Declared lists the procedures that have a WampProcedure. Known is true if the Source could read them; otherwise
+	// Declared is ignored.
 	Declared []Declaration
 	Known    bool
 }
 
-// Router is a router whose administration port can be asked.
+// Router identifies one router, and provides access to its admin port.
 type Router struct {
-	// Name is the name of the replica.
+	// Name is the router's replica name, which stays the same across restarts.
 	Name string
-	// ID is another one for each process or pod of that name.
+	// ID changes whenever a new process or pod runs under the same Name.
 	ID string
-	// Place is where it runs, for people. It may be empty.
+	// Place is the router's location, for display only. It may be empty.
 	Place string
-	// State is why the router may not be there, such as ErrImagePull; empty when it runs.
+	// State is the reason why the router may be unavailable, such as ErrImagePull. It is empty while the router runs.
 	State string
-	// Get requests a path of the administration port. Nil if the router cannot be asked.
+	// Get sends a GET request for path to the router's admin port. It is nil if that port is not accessible.
 	Get func(ctx context.Context, path string) (*http.Response, error)
 }
 
@@ -48,25 +49,25 @@ type Problem struct {
 	Title string    `json:"title"`
 	Text  string    `json:"text"`
 	Since time.Time `json:"since,omitzero"`
-	// Procedure is the procedure that has the problem, if one has.
+	// Procedure is the affected procedure, or nil.
 	Procedure *Key `json:"procedure,omitempty"`
-	// Service is the WampService that has the problem, or whose procedure has it.
+	// Service is the affected WampService, or the service of the affected procedure.
 	Service string `json:"service,omitempty"`
 }
 
-// Declaration is a declared procedure.
+// Declaration holds the settings of a WampProcedure that the page shows.
 type Declaration struct {
 	Key
 	Invoke v1alpha1.InvocationPolicy
-	// Name is the name of the resource.
+	// Name is the name of the WampProcedure, as "namespace/name" if it has a namespace.
 	Name string
-	// Note is what is wrong with it; empty when nothing is.
+	// Note describes a problem with the WampProcedure. It is empty if there is none.
 	Note string
-	// Rule is the rule of its selection, or Replica if each router has a rotation of its own. It is
-	// empty if the policy alone selects the callee.
+	// Rule is the value of spec.selection.by, or "Replica" if each router has its own round-robin rotation. It is empty if
+	// the invocation policy alone selects the callee.
 	Rule string
 
-	// needsNoCallee is the result of view.NeedsNoCallee.
+	// needsNoCallee is true if the spec allows the procedure to have no callee; see view.NeedsNoCallee.
 	needsNoCallee bool
 }
 
@@ -83,7 +84,7 @@ func (k Key) inView() view.ProcedureKey {
 	return view.ProcedureKey{Realm: k.Realm, URI: k.URI, Match: k.Match}
 }
 
-// NewDeclaration returns what a WampProcedure declares. Its defaults are set.
+// NewDeclaration returns the Declaration for p, whose defaults must already be set.
 func NewDeclaration(p *v1alpha1.WampProcedure) Declaration {
 	d := Declaration{Key: Key{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI}, Invoke: p.Spec.Invoke, Name: p.Name}
 	d.needsNoCallee = view.NeedsNoCallee(&p.Spec)

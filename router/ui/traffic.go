@@ -8,14 +8,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/admin/times"
 )
 
-// entryFigures are the calls at the callees of one entry of spec.traffic.
+// entryFigures are the call statistics of the callees that match one entry of spec.traffic.
 type entryFigures struct {
-	// Instances is empty for the callees that match no entry.
+	// Instances is the instance pattern of the spec.traffic entry. It is empty for the callees that match no entry.
 	Instances string `json:"instances"`
 	callFigures
 }
 
-// addEntries adds the calls of each entry since the first reading that has it.
+// addEntries adds one router's call statistics for each spec.traffic entry to sums. They are computed from the first sample
+// in r that contains the entry.
 func addEntries(sums []entryFigures, r readingWindow) []entryFigures {
 	for _, now := range r.Last().entries {
 		same := func(e v1alpha1.RouterTrafficFigures) bool { return e.Instances == now.Instances }

@@ -9,18 +9,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// The state streams leave out undeclared procedures, of which there may be hundreds of thousands. The speaker is asked
-// for those that a screen shows: one page of a list, or the procedures with one URI.
+// The state streams leave out undeclared procedures, of which there may be hundreds of thousands. The hub fetches from its
+// primary router only the undeclared procedures that a browser shows: one page of the list, or the procedures with one URI.
 
 const (
-	// windowPause is the shortest pause between two readings, and windowIdleFactor its ratio to the time that a reading
-	// took. For a page of the list, the router reads the names of all procedures.
+	// The pause between two fetches of undeclared procedures is windowIdleFactor times the duration of the last fetch, but
+	// at least windowPause and at most maxWindowPause. That limits the load on the router, which scans the names of all
+	// procedures for each page of the list.
 	windowPause      = 50 * time.Millisecond
 	windowIdleFactor = 10
 	maxWindowPause   = 2 * time.Second
 )
 
-// window is the undeclared procedures that a screen shows.
+// window is a query that selects the undeclared procedures that a browser page shows.
 type window struct {
 	Realm string `json:"realm"`
 	Text  string `json:"text"`
@@ -32,16 +33,17 @@ func (w window) selection() view.Selection {
 	return view.Selection{Realm: w.Realm, Text: w.Text, Limit: min(max(0, w.Limit), view.MaxPage), URI: w.URI, After: view.Beginning}
 }
 
-// windowContent is the answer of a router for a window.
+// windowContent is a router's answer to a query for undeclared procedures.
 type windowContent struct {
 	procedures []v1alpha1.RouterProcedureState
-	// matching is the number of procedures that the window would have without a limit.
+	// matching is the number of procedures that match the query, regardless of its Limit.
 	matching int
-	// listHash is that of the router when it answered.
+	// listHash is the hash of the router's registration list at the time of the answer. A different hash means that the
+	// answer is stale.
 	listHash string
 }
 
-// followWindows keeps the undeclared procedures on the screens current.
+// followWindows repeatedly fetches the undeclared procedures that open pages show, until ctx is done.
 func (h *hub) followWindows(ctx context.Context) {
 	for {
 		select {
@@ -82,8 +84,9 @@ func (h *hub) readWindows(ctx context.Context) {
 	}
 }
 
-// wantedWindows returns the speaker, or nil if there is none or its stream has all procedures. It also returns the
-// windows on the screens, with their content if that is current.
+// wantedWindows returns the router to query for undeclared procedures, and a map from each open page's query to its cached
+// answer. An answer is nil if it must be fetched. The router is nil if there is no primary, or if the primary's state stream
+// includes all procedures.
 func (h *hub) wantedWindows() (*peer, map[window]*windowContent) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -96,7 +99,7 @@ func (h *hub) wantedWindows() (*peer, map[window]*windowContent) {
 			continue
 		}
 		known := h.windows[page.Window]
-		// A switchover leaves the hash as it is. One URI is cheap to read.
+		// Always repeat a query for one URI. It is cheap, and a switchover does not change ListHash.
 		outdated := known != nil && !page.Hidden && (page.Window.URI != "" || known.listHash != h.speaker.report.Router.ListHash)
 		if _, wanted := contents[page.Window]; !wanted || outdated {
 			contents[page.Window] = known
@@ -108,10 +111,12 @@ func (h *hub) wantedWindows() (*peer, map[window]*windowContent) {
 	return h.speaker, contents
 }
 
-// showWindows shows the procedures of the windows in place of the previous ones.
+// showWindows replaces the hub's undeclared procedures with the procedures in contents, and notifies the pages.
 func (h *hub) showWindows(contents map[window]*windowContent) {
 	next := map[Key]v1alpha1.RouterProcedureState{}
-	watched := map[string]bool{} // URIs whose callees really come and go, and do not just enter or leave a window
+	// watched holds the URIs that the previous fetch has also queried individually. If such a procedure appears or
+	// disappears, its callees have really changed; it has not just entered or left the visible part of a list.
+	watched := map[string]bool{}
 	for w, content := range contents {
 		watched[w.URI] = w.URI != "" && h.windows[w] != nil
 		for i := range content.procedures {
@@ -137,13 +142,14 @@ func (h *hub) showWindows(contents map[window]*windowContent) {
 	h.windows = contents
 }
 
-// windowView tells a page that it has the procedures of its window.
+// windowView confirms to a browser that the undeclared procedures for its query have been sent.
 type windowView struct {
 	window
 	Matching int `json:"matching"`
 }
 
-// windowOf returns nil until the window of a page has been read.
+// windowOf returns p's query for undeclared procedures with the number of matches, or nil if no router has answered the
+// query yet.
 func (h *hub) windowOf(p *page) *windowView {
 	content := h.windows[p.Window]
 	if content == nil {

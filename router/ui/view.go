@@ -4,7 +4,7 @@ import (
 	"slices"
 )
 
-// clusterView is the cluster without its services and procedures.
+// clusterView is the overview of the cluster as sent to a browser. Services and procedures are sent separately.
 type clusterView struct {
 	Name     string        `json:"name"`
 	Replicas int           `json:"replicas"`
@@ -12,20 +12,21 @@ type clusterView struct {
 	Risks    []problemView `json:"risks"`
 	Notices  []problemView `json:"notices"`
 	Routers  []routerView  `json:"routers"`
-	// Known reports whether the declared procedures are known.
+	// Known is true if the Source could read the declared procedures.
 	Known bool `json:"known"`
-	// Undeclared is the number of undeclared procedures. It is nil if the page gets all of them without asking.
+	// Undeclared is the number of undeclared procedures. It is nil if the router's state stream includes them all, so that
+	// the page need not query them.
 	Undeclared *int `json:"undeclared,omitempty"`
 	// Realms are the names of the served realms.
 	Realms []string `json:"realms,omitempty"`
-	// Loaded reports whether a router has reported its procedures.
+	// Loaded is true once any router has delivered its list of procedures.
 	Loaded bool `json:"loaded"`
 }
 
 type routerView struct {
 	Name  string `json:"name"`
 	Place string `json:"place,omitempty"`
-	// State is ready, draining, minority, starting, out of reach, or the state of the pod.
+	// State is "ready", "draining", "minority", "starting", "connecting", "out of reach", or the state of the pod.
 	State    string     `json:"state"`
 	Why      string     `json:"why,omitempty"`
 	Heard    bool       `json:"heard"`
@@ -41,7 +42,7 @@ type linkView struct {
 	Via string `json:"via,omitempty"`
 }
 
-// view returns what pages show of the cluster.
+// view builds the overview of the cluster for the pages: its routers, problems, risks and notices.
 func (h *hub) view() *clusterView {
 	out := &clusterView{Problems: h.problems(), Risks: h.risks(), Routers: []routerView{}, Loaded: h.complete}
 	out.Notices = h.notices()
@@ -85,7 +86,7 @@ func (p *peer) view() routerView {
 		out.State, out.Why = "starting", p.report.Router.Waiting
 	}
 	for _, l := range p.links {
-		// An earlier process of a replica can be listed beside the present one.
+		// Merge links by router name, because a restarted router can be listed with both its old and its new process.
 		at := slices.IndexFunc(out.Links, func(v linkView) bool { return v.To == l.Replica })
 		if at < 0 {
 			out.Links, at = append(out.Links, linkView{To: l.Replica}), len(out.Links)

@@ -11,17 +11,18 @@ import (
 // for the same answer again and again. So each page is cut to a size that the client accepts.
 
 const (
-	// maxAnswerBytes bounds an answer with several events. A WebSocket client cannot announce its limit, which is
-	// 1 MiB in Autobahn|Python.
+	// maxAnswerBytes is the maximum size of a get_events answer with more than one event. It is conservative because a
+	// WebSocket client cannot announce its maximum message size, which is 1 MiB in Autobahn|Python.
 	maxAnswerBytes = 512 << 10
-	// answerOverhead bounds the size of an answer beside its events and its position.
+	// answerOverhead is an upper bound on the bytes of a get_events answer apart from its events and its position.
 	answerOverhead = 128
-	// entryOverhead bounds the size of an event in an answer beside its topic, details and payload.
+	// entryOverhead is an upper bound on the bytes of one event in a get_events answer, apart from its topic, details and
+	// payload.
 	entryOverhead = 192
 )
 
-// fitToAnswer returns the first part of a page that fits into one answer to a session. An event that the session
-// cannot receive even alone is left out, which is a gap. It converts events, so no lock must be held.
+// fitToAnswer truncates the history page p so that it fits into one message to the session. An event that the session cannot
+// receive even alone is skipped and reported as a gap. It converts payloads, so the caller must hold no lock.
 func (b *Broker) fitToAnswer(to *session.Session, p page) page {
 	room := to.SendLimit() - answerOverhead - len(p.end.String())
 	fitted := page{gap: p.gap, more: true, start: p.start, end: p.start}

@@ -9,28 +9,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// audience is the set of subscribers that a publisher selects for an event (WAMP advanced profile,
-// "Subscriber Black- and Whitelisting"). A nil list was not given; an empty whitelist selects no
-// one. Lists are sorted. Strings alias the options that they were read from.
+// audience is the set of subscribers that a publisher selects for an event (WAMP advanced profile, "Subscriber Black- and
+// Whitelisting"). A nil list means that the option is absent; an empty eligible list selects no subscriber. Lists are
+// sorted. Strings share memory with the options that they were parsed from.
 type audience struct {
 	exclude, eligible                 []wamp.ID
 	excludeAuthID, eligibleAuthID     []string
 	excludeAuthRole, eligibleAuthRole []string
 	attributes                        []attributeList
-	// rewritten reports that eligibleAuthID or eligibleAuthRole differ from the options with these names.
+	// rewritten is true if eligibleAuthID or eligibleAuthRole may differ from the publisher's options eligible_authid and
+	// eligible_authrole, so that those options cannot be forwarded unchanged.
 	rewritten bool
 }
 
-// attributeList is an option exclude_NAME or eligible_NAME, as in nexus. It selects subscribers by
-// the attributes in their HELLO.Details, unless it is verified; see verified.go.
+// attributeList is a parsed publish option exclude_NAME or eligible_NAME, as in the nexus router. It selects subscribers by
+// the attribute NAME in their HELLO.Details. If verified is set, it uses the value that was determined at log-in; see
+// verified.go.
 type attributeList struct {
 	name     string
-	eligible bool // otherwise excluded
+	eligible bool // true for eligible_NAME, false for exclude_NAME
 	verified bool
 	values   []string
 }
 
-// maxAttributes is how many of them a publication may have: each is compared for every subscriber.
+// maxAttributes is the maximum number of eligible_NAME and exclude_NAME options in one publication. It is limited because
+// each option is checked for every subscriber.
 const maxAttributes = 16
 
 // Thruway's names for eligible_authid and eligible_authrole.
@@ -39,14 +42,14 @@ const (
 	thruwayAuthRoles = "_thruway_eligible_authroles"
 )
 
-// narrow reads a list of eligible names. After an earlier list, only names in both are eligible.
+// narrow parses value as a list of eligible names. If earlier is not nil, it returns only the names that are in both lists.
 func narrow(earlier []string, key string, value wamp.Value) ([]string, error) {
 	list, err := names(key, value)
 	return slices.DeleteFunc(list, func(name string) bool { return earlier != nil && !within(earlier, name) }), err
 }
 
-// withStandardNames returns the options with the eligible names under the keys that every router
-// version knows.
+// withStandardNames returns a copy of the publish options with eligible_authid and eligible_authrole set from a. Every
+// router version supports these two keys.
 func (a *audience) withStandardNames(given wamp.Dict) wamp.Dict {
 	lists := map[string]any{}
 	if a.eligibleAuthID != nil {
@@ -64,7 +67,7 @@ func (a *audience) withStandardNames(given wamp.Dict) wamp.Dict {
 	})
 }
 
-// option reads an option that selects subscribers.
+// parseOption parses one publish option that selects subscribers, and stores the result in a.
 func (a *audience) option(key string, value wamp.Value) (err error) {
 	a.rewritten = a.rewritten || key == thruwayAuthIDs || key == thruwayAuthRoles
 	switch key {
@@ -86,8 +89,8 @@ func (a *audience) option(key string, value wamp.Value) (err error) {
 	return err
 }
 
-// attribute reads an option about an attribute. One that is not a list of strings is ignored, as in
-// nexus.
+// parseAttribute adds a publish option eligible_NAME or exclude_NAME to a. It ignores the option unless the value is a
+// non-empty list of strings, as the nexus router does.
 func (a *audience) attribute(key string, value wamp.Value) error {
 	name, eligible, ok := attributeIn(key)
 	if !ok {
@@ -104,7 +107,7 @@ func (a *audience) attribute(key string, value wamp.Value) error {
 	return nil
 }
 
-// admits reports whether the session may get the event.
+// admits reports whether s belongs to the audience. A nil audience includes all sessions.
 func (a *audience) admits(s *session.Session) bool {
 	if a == nil {
 		return true
@@ -134,7 +137,8 @@ func (l *attributeList) admits(s *session.Session) bool {
 
 func (l *attributeList) has(value string) bool { return value != "" && within(l.values, value) }
 
-// attributeIn returns the attribute by which an option selects subscribers, if it does.
+// attributeIn parses an option key of the form eligible_NAME or exclude_NAME. ok is false for any other key, and for
+// standard options such as eligible_authid.
 func attributeIn(key string) (name string, eligible, ok bool) {
 	name, eligible = strings.CutPrefix(key, "eligible_")
 	ok = eligible
@@ -144,7 +148,7 @@ func attributeIn(key string) (name string, eligible, ok bool) {
 	return name, eligible, ok && name != "authid" && name != "authrole" && key != "exclude_me"
 }
 
-// choosesAttributes reports whether only subscribers with some attribute are eligible.
+// requiresAttribute reports whether the audience has an eligible_NAME option, so that subscribers need a matching attribute.
 func (a *audience) choosesAttributes() bool {
 	return a != nil && slices.ContainsFunc(a.attributes, func(l attributeList) bool { return l.eligible })
 }
@@ -155,7 +159,8 @@ func (a *audience) admitsName(authID, authRole string) bool {
 		(a.eligibleAuthRole == nil || within(a.eligibleAuthRole, authRole))
 }
 
-// bySession reports whether the audience names sessions, which are short-lived.
+// bySession reports whether the audience selects or excludes subscribers by session id. Such events are not stored in the
+// history, because sessions are short-lived.
 func (a *audience) bySession() bool { return a != nil && (len(a.exclude) > 0 || a.eligible != nil) }
 
 func within[T wamp.ID | string](sorted []T, v T) bool {

@@ -10,15 +10,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// audienceKey is equal for the events of a topic that select the same subscribers, whatever the serialization and the
-// order of their options. A forged collision gains nothing: whoever may publish can replace all events of the topic.
+// audienceKey is equal for the events of a topic that select the same subscribers, whatever the serialization and the order
+// of their options. A forged hash collision is harmless, because a client that may publish to the topic can replace all its
+// retained events anyway.
 type audienceKey struct {
 	topic string
 	hash  uint64
 }
 
-// audienceKeyOf returns the key of a stored event. It reports false if the event is for all subscribers. The exclusion
-// of its publisher does not count.
+// audienceKeyOf returns the key for the topic and the selected subscribers of a stored event. It returns false if the event
+// is for all subscribers, or for all but its publisher.
 func audienceKeyOf(e *cluster.Event) (audienceKey, bool) {
 	if !mayHaveAudience(e.Options) {
 		return audienceKey{}, false
@@ -46,7 +47,8 @@ func audienceKeyOf(e *cluster.Event) (audienceKey, bool) {
 	return audienceKey{topic: e.Topic, hash: xxhash.Sum64(appendSet(encoded, attributes, appendText))}, true
 }
 
-// appendSet encodes a sorted list, from which it removes duplicates in place. A nil list differs from an empty one.
+// appendSet appends an encoding of sorted to the buffer, after removing duplicates from sorted in place. A nil list and an
+// empty list are encoded differently.
 func appendSet[T comparable](to []byte, sorted []T, appendItem func([]byte, T) []byte) []byte {
 	sorted = slices.Compact(sorted)
 	to = appendFlag(to, sorted != nil)

@@ -12,23 +12,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// authorOption is the option that holds the author of an event between replicas. Older routers ignore it.
+// authorOption is the key of the event option in which routers send each other the encoded author, which identifies the
+// publishing session. Older routers ignore it.
 const authorOption = "author"
 
-// author identifies the session behind a testament, or behind a publication that may succeed one. See successors.go.
+// author identifies the session that left a testament, or that published an event which may make an older session's
+// testament obsolete. See successors.go.
 type author struct {
 	session wamp.ID
-	joined  uint64 // in microseconds since 1970, by the clock of its replica
+	joined  uint64 // when the session joined, in Unix microseconds by its router's clock
 	client  uint64 // a hash of the authid; 0 for all anonymous clients
-	// testament is a hash of the client, the topic and the payload of the session's first testament on the topic, or 0.
+	// testament is a hash of the authid, the topic and the payload of the session's first testament on the event's topic. It
+	// is 0 if the session has no testament there.
 	testament uint64
-	// instance is a hash of the name of the instance. It is 0 if there is none, and in the events of older routers.
+	// instance is a hash of the client's instance name. It is 0 if the client has no such name, and in the events of older
+	// routers.
 	instance uint64
-	// late reports that the router publishes the event for a session whose client may have given that session up.
+	// late is true if the router publishes the event on a session's behalf, as it does for a testament. The client may
+	// already have replaced that session with a new one.
 	late bool
 }
 
-// authorOn returns the author of the session's events on a topic, which is nil if the session has no testament there.
+// authorOn returns the author to attach to this session's events on topic. topic is nil if the session has no testament on
+// the event's topic.
 func (c *Client) authorOn(topic *presenceTopic) author {
 	a := author{session: c.session.ID, joined: c.joined}
 	if who := &c.session.Identity; who.Method != auth.Anonymous {
@@ -43,14 +49,14 @@ func (c *Client) authorOn(topic *presenceTopic) author {
 	return a
 }
 
-// isSiblingOf reports whether two sessions are known to be different clients, although they may log in alike: both their
-// instances and their testaments differ. Either alone can change when a device restarts.
+// isSiblingOf reports whether a and other are known to be different clients, even if they share an authid. Both their
+// instance names and their testaments must differ, because either alone can change when a device restarts.
 func (a author) isSiblingOf(other author) bool {
 	differ := func(x, y uint64) bool { return x != 0 && y != 0 && x != y }
 	return differ(a.instance, other.instance) && differ(a.testament, other.testament)
 }
 
-// testamentHash returns the part of author.testament that follows from the event. It is odd.
+// testamentHash returns a hash of the topic and payload of e, for author.testament. The result is always odd.
 func testamentHash(e *cluster.Event) uint64 {
 	var h xxhash.Digest
 	h.Reset()
@@ -60,13 +66,14 @@ func testamentHash(e *cluster.Event) uint64 {
 	return h.Sum64() | 1
 }
 
-// An encoded author has authorSize bytes, followed by instanceSize bytes if it has an instance.
+// An encoded author is authorSize bytes long, followed by instanceSize bytes if author.instance is set.
 const (
 	authorSize   = 4*8 + 1
 	instanceSize = 8
 )
 
-// addTo returns options with the author, and without the place that the event has in a journal.
+// addTo returns a copy of options with authorOption set to a. It removes originOption and previousOption, so that the
+// history treats the event as new.
 func (a author) addTo(options wamp.Dict) wamp.Dict {
 	raw := make([]byte, 0, authorSize+instanceSize)
 	for _, n := range [...]uint64{uint64(a.session), a.joined, a.client, a.testament} {
@@ -89,7 +96,7 @@ func (a author) addTo(options wamp.Dict) wamp.Dict {
 	return w.Dict()
 }
 
-// authorOf returns the author of an event. It reports false if the event names none, or is nil.
+// authorOf decodes the author from the options of e. It returns false if e is nil or carries no author.
 func authorOf(e *cluster.Event) (author, bool) {
 	if e == nil || len(e.Options.Raw) < authorSize {
 		return author{}, false

@@ -7,20 +7,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 )
 
-// backpressure is how the subscribers on this replica keep up with an event. It implements cluster.Waiter, for
-// publishers on other replicas.
+// backpressure records whether this router's subscribers kept up when an event was delivered. It implements cluster.Waiter,
+// so that publishers on other routers can be slowed down.
 type backpressure struct {
-	slow   *subscription // a subscriber whose connection is full, if any
-	keptUp bool          // there is a subscriber whose connection is not
+	slow   *subscription // a subscriber whose send buffer is full, or nil
+	keptUp bool          // true if any subscriber's send buffer had room
 }
 
 var _ contract.SlowSubscriber = backpressure{}
 
-// OthersKeepUp reports whether a wait for the slow subscriber delays others on this replica.
+// OthersKeepUp reports whether another subscriber on this router keeps up, and would be delayed by a wait for the slow
+// subscriber.
 func (b backpressure) OthersKeepUp() bool { return b.keptUp }
 
-// WaitRoom waits until the slow subscriber has room, or reads too slowly to be waited for. It judges as for a
-// publisher on this replica, but can take several rounds, for the events that were already under way.
+// WaitRoom waits until the slow subscriber's send buffer has room, or the subscriber reads too slowly to be waited for. It
+// applies the same throttle as for a local publisher, but may wait several times, because more events were already in
+// flight.
 func (b backpressure) WaitRoom(ctx context.Context) error {
 	s := b.slow
 	for s.client.session.Open() && s.client.session.Congested() && !s.throttle.Exhausted() && ctx.Err() == nil {

@@ -31,7 +31,7 @@ type Config struct {
 	// Name of the realm.
 	Name  string
 	Realm Realm
-	// Access is the current rules of the realm, for events whose publisher has left.
+	// Access points to the realm's current permissions. They are used to authorize events whose publisher has left.
 	Access *atomic.Pointer[auth.Realm]
 	Limits Limits
 	// Logger logs events that cannot be delivered. Default: none.
@@ -45,22 +45,23 @@ type Broker struct {
 	access *atomic.Pointer[auth.Realm]
 	limits Limits
 
-	// Subscriptions by topic. Publishers read them without mu, which is held to change them.
+	// mu serializes changes to the following indexes of subscribed topics and patterns. Publishers read topics, patterns and
+	// patternCount without it.
 	mu           sync.Mutex
-	topics       sync.Map // string: *topic
+	topics       sync.Map // maps an exact URI to its *topic
 	patterns     pattern.Index[*topic]
 	patternCount atomic.Int32
 	byPattern    map[topicName]*topic
 
-	// watched are the topics of Watch.
+	// watched holds the topics and the callback that were passed to Watch, or nil.
 	watched    atomic.Pointer[watched]
-	exporter   atomic.Pointer[func(*cluster.Event)] // see SetExport
-	evict      func(Eviction)                       // see OnEviction
+	exporter   atomic.Pointer[func(*cluster.Event)] // receives events for webhooks; see SetExport
+	evict      func(Eviction)                       // ends HTTP event streams; see OnEviction
 	retained   retained
 	losses     retainedLosses
 	history    atomic.Pointer[history]
 	historyIDs atomic.Pointer[historyIDs]
-	memory     *budget.Budget // of retained events and history
+	memory     *budget.Budget // the budget for retained events and the history
 	clock      clock
 	journal    journal
 	pins       pins
@@ -70,12 +71,14 @@ type Broker struct {
 	successors successors
 	counts     counts
 	log        *slog.Logger
-	lines      [reasons]loglimit.Limit // of the log
+	lines      [reasons]loglimit.Limit // rate limits for logging dropped events, one per Reason
 
-	malformedLines loglimit.Limit // see refuseOptions
+	malformedLines loglimit.Limit // rate limit for logging invalid PUBLISH options
 	optionNotes    loglimit.Once
 
-	hadPublisher atomic.Bool // a session has published, or left a testament; see newrules.go
+	// hadPublisher is true once a local session has published or added a testament. Only then must new history rules be
+	// announced; see newrules.go.
+	hadPublisher atomic.Bool
 }
 
 // New returns the broker of a realm.
@@ -94,14 +97,14 @@ func New(c Config) *Broker {
 	return b
 }
 
-// watched are topics whose events reach every replica, and what is called there for each event.
+// watched holds the arguments of Broker.Watch: a set of topics, and the function to call for each event on them.
 type watched struct {
 	topics map[string]bool
 	call   func()
 }
 
-// Watch sets topics whose events reach every replica. call is called there for each event, and must
-// return quickly.
+// Watch makes the events on topics reach every router, even without subscribers, and runs call for each such event on this
+// router. call must return quickly. It replaces the topics of an earlier Watch.
 func (b *Broker) Watch(topics map[string]bool, call func()) {
 	if len(topics) == 0 {
 		b.watched.Store(nil)
@@ -110,32 +113,33 @@ func (b *Broker) Watch(topics map[string]bool, call func()) {
 	b.watched.Store(&watched{topics, call})
 }
 
-// Client is the broker's state of one session: its subscriptions, publications and testaments. Its
-// methods belong to the goroutine that reads the connection, except for Revoke, Recheck and
-// EndSubscriptions.
+// Client is the broker's state of one session: its subscriptions, publications and testaments. Only the goroutine that reads
+// the session's connection may call its methods, unless a method's comment says otherwise.
 type Client struct {
 	broker  *Broker
 	session *session.Session
 
-	// These fields belong to the reading goroutine: the event for the cluster and its buffers, so
-	// that a publication costs no allocation.
+	// event and the buffers details and options are reused for each PUBLISH, so that a publication needs no allocation. Only
+	// the goroutine that reads the connection uses them.
 	event   cluster.Event
 	details []byte
 	options []byte
-	// publisher is nil before the first publication.
+	// publisher holds the session's flow-control state for publishing. It is nil before the first PUBLISH.
 	publisher *fanout.Publisher
 
-	testaments    atomic.Pointer[testaments] // nil before the first
-	hasTestaments atomic.Bool                // for other goroutines
-	retainedEarly uint8                      // see earlyRetained
-	joined        uint64                     // see author
+	testaments    atomic.Pointer[testaments] // nil until the session adds a testament
+	hasTestaments atomic.Bool                // lets other goroutines check whether testaments exist
+	// retainedEarly counts the session's retained events on topics without a testament, up to earlyRetained.
+	retainedEarly uint8
+	joined        uint64 // when the session joined, in Unix microseconds
 
-	// mu is held across the calls of Realm.Subscribe and Unsubscribe, so that the cluster gets
-	// those of one session in order.
+	// mu guards the session's subscriptions. It is held across Realm.Subscribe and Realm.Unsubscribe, so that the cluster
+	// receives one session's changes in order.
 	mu            sync.Mutex
 	subscriptions map[topicName]*subscription
 	byID          map[wamp.ID]*subscription
-	uris          *budget.URIs // of the subscriptions; nil before the first
+	// uris charges the subscriptions' URIs to the memory budget. It is nil before the first subscription.
+	uris *budget.URIs
 
 	late lateAnswers
 }
@@ -145,12 +149,12 @@ func (b *Broker) Join(s *session.Session) *Client {
 	return &Client{broker: b, session: s, joined: uint64(time.Now().UnixMicro())}
 }
 
-// Forget drops all references to the last message.
+// Forget drops the client's references to its last PUBLISH message, so that the memory can be freed.
 func (c *Client) Forget() { c.event, c.details, c.options = cluster.Event{}, nil, nil }
 
-// EndSubscriptions ends all subscriptions of the session. When it returns, no further event is sent
-// to the client. The cluster removes the session elsewhere. It may be called from any goroutine;
-// Leave follows.
+// EndSubscriptions ends all subscriptions of the session. When it returns, no further event is sent to the client. It does
+// not remove the session from the cluster's registry. It may be called from any goroutine, and Leave must be called
+// afterwards.
 func (c *Client) EndSubscriptions() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -169,9 +173,9 @@ func (c *Client) Leave() {
 	c.publishTestaments()
 }
 
-// Event handles an event from another replica: it delivers it to the subscribers on this replica,
-// and stores it if it is retained or part of a history. It waits for no client. When a subscriber is slow,
-// it returns what the publisher should wait for before its next event.
+// Event delivers an event from another router to the local subscribers, and stores it if it is retained or part of a
+// history. It never waits for a client. If a subscriber is slow, it returns a Waiter on which the publisher should wait
+// before its next event; otherwise nil.
 func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	switch e.Topic {
 	case summaryTopic:
@@ -188,7 +192,8 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	o.remote = true
 	var readers backpressure
 	if !b.unlessSucceeded(e, o.retain, func() { readers, _ = b.deliverKeepingState(e, &o, nil) }) && o.recorded {
-		b.record(e, 0) // the journal of its origin must have no hole
+		// Record the suppressed event anyway, so that the sequence of its router's events has no hole.
+		b.record(e, 0)
 	}
 	if readers.slow != nil && !readers.slow.throttle.Exhausted() {
 		return readers
@@ -196,8 +201,8 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	return nil
 }
 
-// PublishLocal delivers an event of the router itself to the subscribers on this replica, except
-// for those in exclude.
+// PublishLocal delivers an event that the router itself has generated to the local subscribers, except for the sessions in
+// exclude, which must be sorted.
 func (b *Broker) PublishLocal(topic string, payload wamp.Payload, exclude ...wamp.ID) {
 	b.deliver(&cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}, &options{audience: &audience{exclude: exclude}}, nil)
 }

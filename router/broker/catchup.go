@@ -6,19 +6,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 )
 
-// replayState is the state of a follower after a page.
+// replayState says how far a resuming subscriber has caught up after one page of the history was sent to it.
 type replayState int
 
 const (
 	replayBehind replayState = iota
-	// replayAtEnd means that the follower lacks only the events that were admitted while the page was sent.
+	// replayAtEnd means that the subscriber lacks only the events that were added to the history while the page was sent.
 	replayAtEnd
 	replayLive
 )
 
-// catchUp sends stored events until the follower is live, or until ctx or its connection ends.
+// catchUp replays the history to the resuming subscription s until s can switch to live events, or until ctx or the
+// connection ends.
 func (b *Broker) catchUp(ctx context.Context, s *subscription) {
-	s.mu.Lock() // waits for the rest of the answer to SUBSCRIBE
+	s.mu.Lock() // blocks until the answer to SUBSCRIBE has been written completely
 	from := s.follower.at
 	s.mu.Unlock()
 	b.awaitHistory(ctx, s.match, s.uri, from)
@@ -27,14 +28,17 @@ func (b *Broker) catchUp(ctx context.Context, s *subscription) {
 	for state := replayBehind; state != replayLive && b.awaitRoom(ctx, s, pinned); {
 		b.turns.take()
 		state = b.sendPage(ctx, s, pinned)
-		if state == replayAtEnd { // by the next turn, the rest might no longer be light
+		// Send the rest with the same permit. After a wait for the next permit, it might be too large to send under
+		// journal.mu.
+		if state == replayAtEnd {
 			state = b.sendPage(ctx, s, pinned)
 		}
 		b.turns.release()
 	}
 }
 
-// awaitRoom waits while the connection of a follower is full, and reports whether its replay goes on.
+// awaitRoom waits while the send buffer of s is full, and marks pinned as paused meanwhile. It returns false if the replay
+// of the history must stop, because ctx or the session has ended.
 func (b *Broker) awaitRoom(ctx context.Context, s *subscription, pinned *pin) bool {
 	to := s.client.session
 	if !to.ClientIsSlow() {
@@ -45,8 +49,8 @@ func (b *Broker) awaitRoom(ctx context.Context, s *subscription, pinned *pin) bo
 	return to.WaitRoom(ctx) == nil
 }
 
-// sendPage sends the next page, or the part that fits into the connection. Only the last page is sent with journal.mu
-// held, so that no event is admitted between it and the live ones.
+// sendPage sends the next page of the history to s, or as much as fits into its send buffer. Only the last page is sent with
+// journal.mu held, so that no new event is missed between that page and the switch to live events.
 func (b *Broker) sendPage(ctx context.Context, s *subscription, pinned *pin) replayState {
 	f := s.follower
 	to := s.client.session
@@ -83,7 +87,7 @@ func (b *Broker) sendPage(ctx context.Context, s *subscription, pinned *pin) rep
 	return replayLive
 }
 
-// beginPage moves a follower to the start of a page, with a gap notice if it may miss events.
+// beginPage sets the history position of s to the start of p, and sends a gap notice if events before p may be missing.
 func (b *Broker) beginPage(s *subscription, p page) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,7 +104,7 @@ func (b *Broker) beginPage(s *subscription, p page) {
 	}
 }
 
-// sendStored sends an event of a page. It reports false if ctx has ended.
+// sendStored sends one event of the history to s, and advances its position. It returns false if ctx has ended.
 func (b *Broker) sendStored(ctx context.Context, s *subscription, e *cluster.Event) bool {
 	f := s.follower
 	f.sending.Lock()

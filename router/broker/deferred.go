@@ -11,15 +11,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// defers reports whether the subscriber's session has to convert a large event (session/deferred.go). A sender other than
-// a link's reader converts it itself, except for followers, for which it holds the journal's lock.
+// defers reports whether the conversion of a large event is left to the subscriber's session (session/deferred.go). That is
+// possible only if the current goroutine must not be delayed: it may be reading a link from another router, or it holds
+// journal.mu to deliver to followers of the history.
 func (d *delivery) defers(to *session.Session) bool {
 	e := d.event
 	return (e.Via.MayBeLinkReader() || d.after != nil) && to.DefersConversion(e.Via, e.Details, e.Payload)
 }
 
-// writeDeferred leaves the event to the subscriber's session. If that refuses it, a follower gets a gap notice in its
-// place. Called with s.mu held.
+// writeDeferred queues the event with the subscriber's session, which converts and sends it later. If that fails, a
+// subscriber that follows the history gets a gap notice instead. Called with s.mu held.
 func (d *delivery) writeDeferred(s *subscription) {
 	b := d.broker
 	e := d.event
@@ -55,13 +56,15 @@ func (d *delivery) writeDeferred(s *subscription) {
 	}
 }
 
-// conversion identifies the subscribers that can share a converted payload.
+// conversion is a serialization and a message size limit. Subscribers with the same conversion can share one converted
+// payload.
 type conversion struct {
 	format wamp.Format
 	limit  int
 }
 
-// sharedFor returns a copy of the payload, which the first session that needs it converts.
+// sharedFor returns a copy of the event's payload that is shared by all sessions with the same serialization and size limit
+// as to. It is converted once, by the first session that needs it.
 func (d *delivery) sharedFor(to *session.Session) *contract.SharedPayload {
 	key := conversion{to.Format(), to.SendLimit()}
 	if d.shared == nil {

@@ -15,62 +15,65 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// delivery is one event that is being delivered to the subscribers on this replica. It is encoded
-// once for each subscription id and serialization. Each subscriber costs a copy of that, and no
-// allocation.
+// delivery holds the state for delivering one event to the local subscribers. The event is encoded once for each
+// subscription id and serialization. Each subscriber then costs one copy of those bytes, and no allocation.
 type delivery struct {
 	event     *cluster.Event
 	audience  *audience
 	except    *Client // the publisher, when it is excluded from its own event
-	publisher *Client // nil when it is connected to another replica
+	publisher *Client // nil if the publisher is connected to another router
 	broker    *Broker
-	recorded  bool // see options
-	after     *cursor.Position
+	// recorded is true if the event is in the history, whose followers receive it in a separate delivery.
+	recorded bool
+	after    *cursor.Position
 
 	encoded [wamp.CBOR + 1]encodedEvent
-	m       wamp.Message // the EVENT, except for what is in encoded
+	m       wamp.Message // the EVENT message; its payload and details come from encoded
 
-	large  bool // converting the event is too much work for this goroutine; see deferred.go
+	// large is true if the event is too large to convert on this goroutine; see deferred.go.
+	large  bool
 	shared map[conversion]*contract.SharedPayload
 
-	// The last decision in mayReceive, which is the same for all sessions of a role.
+	// role and decision cache the last permission check of mayReceive, which is the same for all sessions of a role.
 	role     *auth.Role
 	decision access.Decision
 
-	delivered    uint64
-	work         int // deliveries to the topics so far, see manySubscribers
+	delivered uint64
+	// work estimates the cost of the delivery so far, for comparison with manySubscribers.
+	work         int
 	backpressure backpressure
-	own          *cluster.Event // a copy, for subscriptions without SUBSCRIBED
+	// clone is a copy of event that is shared by the subscriptions still waiting for SUBSCRIBED.
+	own *cluster.Event
 }
 
-// encodedEvent is an event in one serialization.
+// encodedEvent caches an event's payload, details and EVENT message in one serialization.
 type encodedEvent struct {
 	tried   bool
-	limit   int // at which the conversion was stopped, or 0
+	limit   int // the size limit that aborted the conversion, or 0
 	err     error
 	payload wamp.Payload
 	details wamp.Dict
-	// topic are the details with the topic, for subscribers to patterns.
+	// topic is details plus the key "topic", for subscribers to patterns.
 	topic  wamp.Dict
-	buffer []byte // of topic
+	buffer []byte // reusable storage for topic
 	frame  []byte // the EVENT for the current subscription; empty when it is not encoded yet
-	// positioned are the details for the followers of the current topic that are at position, as most are.
+	// positioned caches the EVENT details that contain the history position in the field position. Most followers of the
+	// current topic are at the same position, and share them.
 	positioned wamp.Dict
 	position   cursor.Position
 }
 
-// maxBuffer is the largest buffer that a delivery keeps for the next one.
+// maxBuffer is the capacity of the largest buffer that a pooled delivery keeps for reuse.
 const maxBuffer = 64 << 10
 
 var deliveries = sync.Pool{New: func() any { return new(delivery) }}
 
-// largeDeliveries limits concurrent deliveries of large events: each has up to three copies of its
+// largeDeliveries limits the number of concurrent deliveries of large events, because each holds up to three copies of its
 // event.
 var largeDeliveries semaphore.Turns
 
-// deliver sends an event to every subscriber on this replica that may receive it, and returns how
-// they keep up. A subscriber does not get an event that its serialization cannot
-// encode or that exceeds its maximum message size.
+// deliver sends an event to every local subscriber that may receive it, and returns whether they kept up. A subscriber does
+// not get an event that its serialization cannot encode or that exceeds its maximum message size.
 func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpressure {
 	var buf [8]*topic
 	topics := b.find(e.Topic, buf[:0])
@@ -97,7 +100,7 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 	return readers
 }
 
-// release returns the delivery to the pool, with its buffers only.
+// release resets d and returns it to the pool. Only its buffers are kept.
 func (d *delivery) release() {
 	d.event, d.audience, d.except, d.publisher, d.broker = nil, nil, nil, nil, nil
 	d.m.Payload = wamp.Payload{}
@@ -123,11 +126,11 @@ func reuse(buffer []byte) []byte {
 	return buffer[:0]
 }
 
-// manySubscribers is the number of subscribers above which a delivery takes too long for an event loop.
-// They count once more for each KiB of the event, which may have to be compressed for each.
+// manySubscribers is the number of subscribers above which a delivery would block an event loop for too long. Each
+// subscriber is counted once more for each KiB of payload, because the event may have to be compressed for each subscriber.
 const manySubscribers = 256
 
-// to sends the event to the subscribers of one topic or pattern.
+// sendToTopic sends the event to the subscribers of one topic or pattern.
 func (d *delivery) to(t *topic) {
 	for f := range d.encoded {
 		d.encoded[f].frame = d.encoded[f].frame[:0]
@@ -150,7 +153,8 @@ func (d *delivery) to(t *topic) {
 	}
 }
 
-// write sends the event to one subscriber. An event for several subscribers with one id is encoded only once.
+// write sends the event to the subscriber s. pattern is true if s subscribed to a pattern. If several is true, other
+// subscribers may share the subscription id, so the encoded EVENT is cached for them.
 func (d *delivery) write(s *subscription, pattern, several bool) {
 	to := s.client.session
 	deferred := d.large && d.defers(to)
@@ -202,7 +206,7 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	d.checkRoom(s)
 }
 
-// checkRoom records whether the publisher has to wait for a subscriber.
+// checkRoom records in d.backpressure whether the send buffer of s is full, in which case the publisher may have to wait.
 func (d *delivery) checkRoom(s *subscription) {
 	if s.client.session.Congested() {
 		d.backpressure.slow = s
@@ -213,8 +217,8 @@ func (d *delivery) checkRoom(s *subscription) {
 	}
 }
 
-// encodedFor returns the event in the serialization of a subscriber. It is transcoded once, unless that was stopped
-// at the limit of a subscriber that takes less than this one.
+// encodedFor returns the event in the serialization of the session to. The result is cached. The conversion is repeated only
+// if it was aborted at another subscriber's smaller size limit.
 func (d *delivery) encodedFor(to *session.Session) *encodedEvent {
 	f := to.Format()
 	s := &d.encoded[f]
@@ -223,7 +227,7 @@ func (d *delivery) encodedFor(to *session.Session) *encodedEvent {
 	}
 	s.tried = true
 	s.limit = 0
-	if e := d.event; e.Payload.Format == f && e.Details.Raw == nil { // the usual case needs no limit
+	if e := d.event; e.Payload.Format == f && e.Details.Raw == nil { // the usual case: nothing to convert, so no size limit applies here
 		s.payload = e.Payload
 		s.details = wamp.Dict{Format: f}
 		s.err = nil
@@ -253,7 +257,7 @@ func (d *delivery) fill(s *encodedEvent, pattern bool) {
 	d.m.Dict = s.topic
 }
 
-// extend adds entries to details, in a buffer.
+// extend returns a copy of details in format f, plus the entries that add writes. It reuses buffer, which may be nil.
 func extend(details wamp.Dict, f wamp.Format, buffer []byte, add func(*wamp.DictWriter)) wamp.Dict {
 	w := wamp.StartDict(f, buffer[:0])
 	for key, value := range details.All() {

@@ -9,34 +9,38 @@
 // SUBSCRIBED and none after its UNSUBSCRIBED. Retained events follow SUBSCRIBED, before all later
 // events. An event that matches several subscriptions of a session is sent once for each.
 //
-// The replica of a subscriber decides whether it may receive an event. The publisher's options are
-// forwarded with the event, and subscribers to a pattern only get events on topics that their role may
-// subscribe to.
+// The subscriber's router decides whether the subscriber may receive an event. The publisher's options are forwarded with
+// the event, and subscribers to a pattern only get events on topics that their role may subscribe to.
 //
-// Stored events are on every replica, in bounded memory, and not on disk.
+// Every router stores its own copy of the retained events and the history, in a bounded amount of memory and never on disk.
 //
-// A subscription is in the lists as soon as SUBSCRIBE has arrived. Events that come before SUBSCRIBED are kept and
-// written behind it (earlyevents.go). Retained events, and those of topics with a history, go to every replica. The
-// publisher's replica also queues an event for webhooks (export.go).
+// A subscription is visible to publishers as soon as SUBSCRIBE has arrived. Events that arrive before SUBSCRIBED ("early
+// events") are queued and sent after it (earlyevents.go). Retained events, and the events of topics with a history, go to
+// every router. The publisher's router also queues each event for webhooks (export.go).
 //
 // # Slow subscribers
 //
-// A publisher waits up to 250 ms for a subscriber whose connection is full (backpressure.go). A subscriber that reads
-// little in that time is not waited for again until it has caught up. While other subscribers keep up, these waits take
-// at most a tenth of the publisher's time. A publisher with less than one event in 250 ms does not wait, until such
+// A publisher waits up to 250 ms for a subscriber whose send buffer is full (backpressure.go). A subscriber that reads
+// little in that time is not waited for again until it has caught up. While other subscribers keep up, these waits use at
+// most a tenth of the publisher's time. A publisher that sends less than one event per 250 ms does not wait, until such
 // events add up to 64 KiB for that subscriber.
 //
 // # History
 //
-// An event of a history names its origin, the publisher's replica, and that replica's event before it. Each replica
-// admits the events of an origin in that order, and so notices holes (journal.go). From a position (package position) a
-// subscriber resumes at any replica (follower.go). A replica that stops announces its last event. Any other departure
-// causes a gap notice (departures.go). A gap notice also states whether a loss is proven (historylosses.go).
+// Each event of a history carries a timestamp (its stamp), the id of the publisher's router (its origin), and the stamp of
+// that origin's previous event. Each router accepts ("admits") the events of an origin in that order, and so detects missing
+// events (journal.go). A position (package cursor) records how far a subscriber has read. A follower is a subscription that
+// receives a position with each event, so that its client can resume at any router (follower.go).
+//
+// A gap notice is an EVENT that warns a follower that events may be missing. It also states whether a loss is proven
+// (historylosses.go). A router that shuts down announces its last event. If a router leaves the cluster in any other way,
+// followers get a gap notice (departures.go).
 //
 // # Readers of stored events
 //
-// A link's reader delivers events, and the calls of all realms wait behind it. So the locks that a delivery needs are held
-// only to pick a bounded number of stored events. Permissions, audiences and conversion follow without them (catchup.go,
-// retainedanswer.go), for a few readers at a time (turns.go). A delivery waits for such work only where the subscriber would
-// otherwise lose events (pins.go, earlyevents.go).
+// The goroutine that reads the link from another router delivers that router's events, and the calls of all realms wait
+// behind it. So a reader of stored events holds the locks that deliveries need only to pick a bounded number of events. It
+// checks permissions and audiences and converts payloads after unlocking (catchup.go, retainedanswer.go), and only a few
+// readers do so at a time (readlimit.go). A delivery waits for such work only if the subscriber would otherwise lose events
+// (pins.go, earlyevents.go).
 package broker

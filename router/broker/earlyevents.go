@@ -13,26 +13,26 @@ import (
 // may have been published because of this subscription.
 
 const (
-	maxEarlyEvents = 1000    // events that a subscription keeps
-	maxEarlyBytes  = 4 << 20 // and their size
+	maxEarlyEvents = 1000    // maximum number of events queued before SUBSCRIBED, per subscription
+	maxEarlyBytes  = 4 << 20 // maximum total size of the events queued before SUBSCRIBED
 )
 
-// errEarly is why an event is not kept.
+// errEarly is logged for an event that is dropped because the queue of events before SUBSCRIBED is full.
 var errEarly = errors.New("too many events arrived before SUBSCRIBED")
 
-// earlyEvents are the events that wait for SUBSCRIBED. They are guarded by the subscription's mu.
+// earlyEvents queues the events that arrive for a subscription before its SUBSCRIBED is sent. subscription.mu guards it.
 type earlyEvents struct {
 	events []*cluster.Event
 	bytes  int
 }
 
-// hasRoom reports whether an event of that size is within the limits.
+// hasRoom reports whether an event of size bytes still fits into the queue.
 func (q *earlyEvents) hasRoom(size int) bool {
 	return len(q.events) < maxEarlyEvents && q.bytes+size <= maxEarlyBytes
 }
 
-// answerIfOverdue answers a subscription that would lose the event only because its answer is still being prepared.
-// Called with s.mu held.
+// answerIfOverdue sends SUBSCRIBED at once if the event would overflow s.early, and the cluster has already confirmed s. The
+// event would otherwise be lost only because the retained events for s are still being prepared. Called with s.mu held.
 func (d *delivery) answerIfOverdue(s *subscription) {
 	if !s.ready && s.confirmed && !s.beginning && !s.early.hasRoom(eventSize(d.event)) {
 		d.event.Via.BeforeLongWork()
@@ -40,10 +40,11 @@ func (d *delivery) answerIfOverdue(s *subscription) {
 	}
 }
 
-// keepEarly keeps an event until SUBSCRIBED is sent. It reports false if the event is lost. Called with
-// s.mu held.
+// keepEarly queues the event until SUBSCRIBED is sent for s. It returns false if the event is dropped for lack of room.
+// Called with s.mu held.
 func (d *delivery) keepEarly(s *subscription) bool {
-	if s.beginning && s.client == d.publisher { // published before the SUBSCRIBE, which is not handled yet
+	// Skip the client's own event: its PUBLISH came before the SUBSCRIBE, which has only been read ahead.
+	if s.beginning && s.client == d.publisher {
 		return true
 	}
 	if d.own == nil {
@@ -67,7 +68,8 @@ func publicationsOf(events []*cluster.Event) map[wamp.ID]bool {
 	return ids
 }
 
-// dropEarly drops the events that are sent in another way. Called with s.mu held.
+// dropEarly removes from s.early the events for which sent returns true, because the subscriber receives them in another
+// way. Called with s.mu held.
 func (s *subscription) dropEarly(sent func(*cluster.Event) bool) {
 	s.early.events = slices.DeleteFunc(s.early.events, func(e *cluster.Event) bool {
 		known := sent(e)
@@ -80,7 +82,7 @@ func (s *subscription) dropEarly(sent func(*cluster.Event) bool) {
 	})
 }
 
-// takeEarly empties the queue and returns its events. Called with s.mu held.
+// takeEarly empties s.early, releases its memory, and returns its events. Called with s.mu held.
 func (s *subscription) takeEarly() []*cluster.Event {
 	events := s.early.events
 	if s.early.bytes > 0 {
@@ -90,8 +92,9 @@ func (s *subscription) takeEarly() []*cluster.Event {
 	return events
 }
 
-// writeEarly sends the events that arrived before SUBSCRIBED. Those that the answered requests have found retained are
-// marked as such, and keep their place: they must not overtake an older state. Called with s.mu held.
+// writeEarly sends the events that arrived before SUBSCRIBED, in order. An event that is also among the retained events of
+// an answered request is marked as retained. It is still sent in order, so that it does not overtake an older event. Called
+// with s.mu held.
 func (b *Broker) writeEarly(s *subscription, answered []request, prepared preparedAnswer) {
 	early := s.takeEarly()
 	unmarked := publicationsOf(early)
@@ -113,7 +116,8 @@ func (b *Broker) writeEarly(s *subscription, answered []request, prepared prepar
 	}
 }
 
-// lostAtStart reports an early or retained event that was not sent. A follower gets a gap notice. Called with s.mu held.
+// lostAtStart counts and logs a queued or retained event that could not be sent after SUBSCRIBED. If s follows the history,
+// it will get a gap notice. Called with s.mu held.
 func (b *Broker) lostAtStart(s *subscription, e *cluster.Event, err error) {
 	b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
 	if s.follower != nil {
@@ -121,7 +125,8 @@ func (b *Broker) lostAtStart(s *subscription, e *cluster.Event, err error) {
 	}
 }
 
-// write sends a stored event. Details adds to EVENT.Details. Called with s.mu held.
+// write sends the stored event e to the subscriber. The function details adds entries to EVENT.Details. Called with s.mu
+// held.
 func (s *subscription) write(e *cluster.Event, details func(*wamp.DictWriter)) error {
 	return s.send(e, s.details(e, details))
 }
@@ -136,7 +141,7 @@ func (s *subscription) details(e *cluster.Event, add func(*wamp.DictWriter)) wam
 	})
 }
 
-// send is write with the result of details.
+// send converts the payload of e to the subscriber's serialization, and sends the EVENT with dict as its details.
 func (s *subscription) send(e *cluster.Event, dict wamp.Dict) error {
 	payload, err := s.client.session.Convert(e.Payload)
 	if err != nil {

@@ -9,8 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Eviction selects event streams and moving sessions that have to end. They are in no list of sessions, so every
-// replica gets it. The zero value selects all.
+// Eviction selects clients to disconnect that are not in the cluster's session list: HTTP event streams, and sessions that
+// are moving to another router. Their router is unknown, so an Eviction is sent to all routers. The zero value selects all
+// such clients.
 type Eviction struct {
 	Session          wamp.ID
 	AuthID, AuthRole string
@@ -20,21 +21,23 @@ type Eviction struct {
 	Reason, Message string
 }
 
-// Selects reports whether the stream of a session has to end.
+// Selects reports whether s matches the eviction's Session, AuthID and AuthRole. A zero field matches any session.
 func (v Eviction) Selects(s *session.Session) bool {
 	return (v.Session == 0 || v.Session == s.ID) && (v.AuthID == "" || v.AuthID == s.Identity.AuthID) &&
 		(v.AuthRole == "" || v.AuthRole == s.Identity.Role.Name)
 }
 
-// evictionTopic carries evictions between replicas. Clients cannot publish to it. No subscriber is
-// eligible for its events, so routers that do not know it drop them.
+// evictionTopic is the internal topic on which routers send each other an Eviction. Clients cannot publish to it. No
+// subscriber is eligible for its events, so older routers without support for it drop them.
 const evictionTopic = "wamp.router.evict"
 
-// OnEviction sets the function that ends streams. It must not block. Call it before the broker is used.
+// OnEviction sets the function that disconnects the local clients that an Eviction selects. evict must not block. Call
+// OnEviction before the broker is used.
 func (b *Broker) OnEviction(evict func(Eviction)) { b.evict = evict }
 
-// Evict ends event streams and moving sessions on all replicas. Unless it selects one session, it waits like a publisher
-// until no later message can overtake the eviction, which would then end a client that the killer admits afterwards.
+// Evict ends the HTTP event streams and moving sessions that v selects, on all routers. Unless v names one session, Evict
+// waits until no later message can overtake the eviction. Otherwise a delayed eviction could end a client that was allowed
+// to connect after the kill.
 func (b *Broker) Evict(v Eviction) {
 	e := &cluster.Event{
 		Topic: evictionTopic, Publication: wamp.RandomID(), Everywhere: true, Payload: wamp.Payload{Format: wamp.CBOR},
@@ -65,7 +68,7 @@ func (b *Broker) evicted(e *cluster.Event) {
 	v.Killer = wamp.ID(killer)
 	reason, _ := e.Options.Str("reason")
 	message, _ := e.Options.Str("message")
-	v.Reason = strings.Clone(reason) // they are used after the event's buffer
+	v.Reason = strings.Clone(reason) // copy the strings, which outlive the event's buffer
 	v.Message = strings.Clone(message)
 	b.evict(v)
 }

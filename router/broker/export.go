@@ -2,8 +2,8 @@ package broker
 
 import "github.com/wamp-operator/wamp-operator/router/cluster"
 
-// SetExport sets the function that gets the events published on this replica, and the testaments of
-// failed replicas. Nil removes it. It must not block, and the event is valid only during the call.
+// SetExport sets the function that receives the events published on this router, and the testaments of failed routers'
+// sessions. Nil removes it. export must not block, and its argument is valid only during the call.
 func (b *Broker) SetExport(export func(*cluster.Event)) {
 	if export == nil {
 		b.exporter.Store(nil)
@@ -12,7 +12,7 @@ func (b *Broker) SetExport(export func(*cluster.Event)) {
 	b.exporter.Store(&export)
 }
 
-// export passes on an event, unless its publisher named the subscribers that are eligible.
+// export passes e to the function set by SetExport, unless the publisher restricted the event with an eligible option.
 func (b *Broker) export(e *cluster.Event, a *audience) {
 	export := b.exporter.Load()
 	if export == nil {

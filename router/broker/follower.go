@@ -11,27 +11,28 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// follower is the state of a subscription that gets the events of the history from the journal, each with the
-// position after it. One that resumes reads the history until it has caught up, and is live from then on. It is
-// guarded by subscription.mu.
+// follower is the state of a subscription that receives a history position with each event, so that its client can resume
+// later. A resuming follower first replays the history, and becomes live when it has caught up. subscription.mu guards it.
 type follower struct {
-	// at is the position after the last event or notice. From SUBSCRIBED until the follower is live, it belongs to the
-	// goroutine that catches up.
+	// at is the history position after the last event or notice that was sent. From SUBSCRIBED until the follower is live,
+	// only the goroutine that runs catchUp may use it.
 	at cursor.Position
-	// sending is held, in place of subscription.mu, while that goroutine sends an event, and to call stop. So no event
-	// follows UNSUBSCRIBED. It is locked after subscription.mu.
+	// sending is held instead of subscription.mu while catchUp sends an event. It is also held to call stop, so that no
+	// event follows UNSUBSCRIBED. It is locked after subscription.mu.
 	sending sync.Mutex
 
 	live bool
-	gap  bool               // there was a gap before SUBSCRIBED
-	stop context.CancelFunc // of catching up
-	// covered reports that the history had all topics of the subscription when the follower last read it.
+	gap  bool               // true if events were missed before SUBSCRIBED, so a gap notice is due
+	stop context.CancelFunc // cancels the replay of the history
+	// covered is true if one history rule covered all topics of the subscription when the follower last read the history.
 	covered bool
-	// caughtUp is when it last read the history, or 0 if it has not resumed.
+	// caughtUp is the time at which the replay of the history ended, in Unix microseconds. It is 0 if the follower has not
+	// resumed.
 	caughtUp uint64
 }
 
-// follow makes s a follower if its topic has a history. Called with journal.mu and s.mu held, before SUBSCRIBED.
+// follow sets up s to receive history positions, and to resume from r.after if that is set. It does nothing if the topic has
+// no history. Called with journal.mu and s.mu held, before SUBSCRIBED.
 func (b *Broker) follow(s *subscription, r *request) {
 	h := b.history.Load()
 	dropped, since := h.bounds(s.match, s.uri)
@@ -50,7 +51,8 @@ func (b *Broker) follow(s *subscription, r *request) {
 	r.inHistory = func(e *cluster.Event) bool {
 		origin, placed := e.Options.Uint(originOption)
 		at := e.Stamp
-		if placed && origin == 0 { // as in place, but a retained event may have these values only as options
+		// This is the rule of sequenceOf, but a retained event may carry Origin and Previous only in its options.
+		if placed && origin == 0 {
 			at, _ = e.Options.Uint(previousOption)
 		}
 		inGap := r.after.Of(uint32(origin)) < at && at <= missing.Of(uint32(origin))
@@ -58,7 +60,8 @@ func (b *Broker) follow(s *subscription, r *request) {
 	}
 }
 
-// resume begins to catch up, directly after SUBSCRIBED. Called with s.mu held.
+// resume starts the goroutine that replays the history, if s resumes from a position. Called directly after SUBSCRIBED, with
+// s.mu held.
 func (b *Broker) resume(s *subscription) {
 	f := s.follower
 	if f == nil || f.live || f.stop != nil {
@@ -73,7 +76,8 @@ func (b *Broker) resume(s *subscription) {
 	}()
 }
 
-// sendFirstPosition is for a follower that does not resume, behind its early events. Called with s.mu held.
+// sendFirstPosition sends the initial history position to a follower that starts at the present, after the events that were
+// queued before SUBSCRIBED. Called with s.mu held.
 func (s *subscription) sendFirstPosition() {
 	switch f := s.follower; {
 	case f == nil || !f.live:
@@ -84,7 +88,8 @@ func (s *subscription) sendFirstPosition() {
 	}
 }
 
-// deliverToFollowers sends an event that was just admitted. Called with journal.mu held.
+// deliverToFollowers sends an event that the journal has just accepted to the subscriptions that follow the history. Called
+// with journal.mu held.
 func (b *Broker) deliverToFollowers(e *cluster.Event) {
 	if !b.journal.followed {
 		return
@@ -97,7 +102,8 @@ func (b *Broker) deliverToFollowers(e *cluster.Event) {
 	b.deliver(e, &o, nil)
 }
 
-// writeToFollower is write for an admitted event.
+// writeToFollower sends the event with its history position to s, if s follows the history, has caught up, and has not
+// received the event yet.
 func (d *delivery) writeToFollower(s *subscription) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -126,12 +132,13 @@ func (d *delivery) writeToFollower(s *subscription) {
 	d.broker.sendToFollower(s, &e, in.positioned)
 }
 
-// detailsWithPosition returns EVENT.Details for a follower. Called with s.mu or follower.sending held.
+// detailsWithPosition returns the EVENT.Details of e with the subscriber's current history position added. Called with s.mu
+// or follower.sending held.
 func (s *subscription) detailsWithPosition(e *cluster.Event) wamp.Dict {
 	return s.details(e, func(w *wamp.DictWriter) { w.Str(cursor.Key, s.follower.at.String()) })
 }
 
-// sendToFollower sends an event, or else a gap notice. Called with s.mu or follower.sending held.
+// sendToFollower sends e to s. If that fails, it sends a gap notice instead. Called with s.mu or follower.sending held.
 func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.Dict) {
 	if err := s.send(e, details); err != nil {
 		b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
@@ -141,15 +148,17 @@ func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.
 	b.counts.delivered.Add(1)
 }
 
-// notify sends a notice with the position. Called with s.mu or follower.sending held.
+// notify sends the subscriber a notice with its current history position. kind is cursor.Start or cursor.Gap. Called with
+// s.mu or follower.sending held.
 func (s *subscription) notify(kind string) { s.sendNotice(kind, false) }
 
-// sendNotice is notify for a notice that may report a proven loss.
+// sendNotice is like notify. If lost is true, the notice also states that the subscriber has certainly missed an event.
 func (s *subscription) sendNotice(kind string, lost bool) {
 	_ = s.client.session.Send(s.notice(kind, lost))
 }
 
-// notice returns a notice with the present position. Called with s.mu or follower.sending held.
+// notice builds an EVENT without a payload that carries kind and the subscriber's current history position. Called with s.mu
+// or follower.sending held.
 func (s *subscription) notice(kind string, lost bool) *wamp.Message {
 	w := wamp.StartDict(s.client.session.Format(), nil)
 	w.Str(cursor.NoticeKey, kind)
@@ -160,10 +169,12 @@ func (s *subscription) notice(kind string, lost bool) *wamp.Message {
 	return &wamp.Message{Type: wamp.Event, ID: s.id, Publication: wamp.RandomID(), Dict: w.Dict()}
 }
 
-// reportGaps notifies live followers before the journal skips events that they may need. Called with journal.mu held.
+// reportGaps sends a gap notice to each caught-up follower of the history that may need events which the journal is about to
+// skip. Called with journal.mu held.
 func (b *Broker) reportGaps() { b.eachLiveFollower(b.reportGap) }
 
-// eachLiveFollower calls visit with s.mu held. Called with journal.mu held.
+// eachLiveFollower calls visit, with s.mu held, for each subscription s that follows the history and has caught up. Called
+// with journal.mu held.
 func (b *Broker) eachLiveFollower(visit func(s *subscription)) {
 	if !b.journal.followed {
 		return
@@ -199,8 +210,8 @@ func (b *Broker) reportGap(s *subscription) {
 	}
 }
 
-// SendPosition sends the present position to a live follower. Without that, the position of a quiet topic falls
-// behind a history that it shares with busy ones.
+// SendPosition sends the current history position to the client's subscription, if that follows the history and has caught
+// up. Otherwise the position of a quiet topic would expire from a history that it shares with busy topics.
 func (c *Client) SendPosition(match wamp.Match, uri string) {
 	s := c.subscriptionTo(match, uri)
 	if s == nil {

@@ -25,33 +25,37 @@ type HistoryRule struct {
 
 const defaultHistory = 1000
 
-// history holds the stored events of one set of rules, on every replica.
+// history holds this router's copy of the stored events for one set of HistoryRules. SetHistory replaces it as a whole.
 type history struct {
 	mu     sync.Mutex
 	bytes  int            // bytes that each rule may store
-	memory *budget.Budget // the budget of the events
-	closed bool           // other rules have replaced these
+	memory *budget.Budget // the budget to which the stored events are charged
+	closed bool           // true once SetHistory has replaced this history
 	topics []*topicHistory
 }
 
-// topicHistory holds the events of one rule in their order.
+// topicHistory holds the stored events of one HistoryRule, the oldest first.
 type topicHistory struct {
 	rule     HistoryRule
 	events   []*cluster.Event
 	byOrigin originIndex
-	lookup   *eventLookup // nil unless a testament has needed it recently
+	lookup   *eventLookup // an index of events; nil unless a testament has needed it recently
 	bytes    int
-	full     bool // older events were dropped
+	full     bool // true if older events were dropped
 
-	dropped cursor.Position // those events, and the ones before the rule
-	since   uint64          // when the rule began, on any replica whose history this one has
+	// dropped is the position up to which events are unavailable, because they were dropped or were published before the
+	// rule existed.
+	dropped cursor.Position
+	// since is the time at which the rule took effect, in Unix microseconds. It is the earliest such time among the routers
+	// whose histories were merged into this one.
+	since uint64
 
-	// surplus is the number of the first events that exceed the limits, and are kept only for pins. surplusBytes is
-	// their part of bytes.
+	// surplus is the number of oldest events that exceed the rule's limits, and are kept only for readers that are catching
+	// up (pins.go). surplusBytes is their size, which is included in bytes.
 	surplus, surplusBytes int
 
-	evictions *evictions // those of the broker
-	pins      *pins      // those of the broker
+	evictions *evictions // the broker's record of dropped events
+	pins      *pins      // the broker's list of readers that are catching up
 }
 
 // SetHistory sets the rules of the event history. Events that no rule covers any more are dropped.
@@ -85,7 +89,8 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 	}
 }
 
-// inherit copies the bounds of the rules that a closed history had too.
+// inherit copies the start time and the record of dropped events from the previous history last, for each rule that is in
+// both.
 func (h *history) inherit(last *history) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -99,14 +104,14 @@ func (h *history) inherit(last *history) {
 	}
 }
 
-// remember adds an event to the history, if a rule covers its topic.
+// addToHistory adds e to the history, if a rule matches its topic.
 func (b *Broker) remember(e *cluster.Event) {
 	for h := b.history.Load(); h.wants(e.Topic) && !h.add(e, b.limits.storable(e)); {
 		h = b.history.Load()
 	}
 }
 
-// close returns all events and releases their memory, since other rules take over.
+// close marks h as replaced, releases its memory from the budget, and returns all its events.
 func (h *history) close() (all []*cluster.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -121,7 +126,7 @@ func (h *history) close() (all []*cluster.Event) {
 	return all
 }
 
-// wants reports whether a rule covers the topic.
+// storesTopic reports whether any history rule matches topic.
 func (h *history) wants(topic string) bool {
 	for _, t := range h.topics {
 		if pattern.Matches(t.rule.Match, t.rule.URI, topic) {
@@ -131,8 +136,9 @@ func (h *history) wants(topic string) bool {
 	return false
 }
 
-// add stores an event once. It returns false when other rules have replaced these. An event that is not
-// storable is dropped at once with the earlier events of its rules, since a history has no holes.
+// add stores a copy of e under each matching rule that does not hold it yet. It returns false if h has been replaced. If
+// storable is false, e is dropped at once together with all earlier events of those rules, because a history must have no
+// holes.
 func (h *history) add(e *cluster.Event, storable bool) bool {
 	limit := h.bytes
 	if !storable {
@@ -158,8 +164,8 @@ func (h *history) add(e *cluster.Event, storable bool) bool {
 	return true
 }
 
-// forgetOldest drops the oldest event. It drops none when a retained event with the given stamp is
-// older.
+// dropOldest drops the oldest event of the history, and reports whether it did. If retained is true, stamp is the timestamp
+// of the oldest retained event, and nothing is dropped if that event is older.
 func (h *history) forgetOldest(stamp uint64, retained bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -198,7 +204,7 @@ func (t *topicHistory) add(e *cluster.Event, limit int) {
 	t.trim()
 }
 
-// forget drops the first n events.
+// dropFirst drops the n oldest events, and records them as dropped.
 func (t *topicHistory) forget(n int) {
 	if n == 0 {
 		return
@@ -247,8 +253,8 @@ type Filter struct {
 
 	FromPublication, AfterPublication, BeforePublication, UntilPublication wamp.ID
 
-	// Answer is the authorizer's answer about the topic or pattern. Without it only topics that a
-	// permission allows are selected.
+	// Answer is the dynamic authorizer's decision about the topic or pattern. If it is nil, only topics that the role's
+	// permissions allow are selected.
 	Answer *access.Answer
 }
 
@@ -256,8 +262,8 @@ type Filter struct {
 // or pattern, in the order of their publication. Full reports whether older events were dropped.
 // The events must not be changed.
 //
-// Events for selected sessions are not stored: sessions are short-lived, and others must not read
-// them. Limits.HistoryReply and HistoryReplyBytes bound one answer.
+// Events that select subscribers by session id are not stored, because sessions are short-lived and other sessions must not
+// read those events. Limits.HistoryReply and Limits.HistoryReplyBytes limit the size of the result.
 func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Filter) (events []*cluster.Event, full bool) {
 	if stored, _ := b.history.Load().size(); stored > lightSearch {
 		b.turns.take()
@@ -293,7 +299,8 @@ func mayRead(to *session.Session, e *cluster.Event, answer *access.Answer) bool 
 	return err == nil && o.audience.admits(to) && access.Receives(to.Role(), e.Topic, answer)
 }
 
-// of returns the stored events of a topic, or of the topics that match a pattern.
+// matching returns the stored events of a topic, or of the topics that match a pattern. full is true if older events were
+// dropped.
 func (h *history) of(match wamp.Match, uri string) (events []*cluster.Event, full bool) {
 	sources := 0
 	for _, t := range h.topics {
@@ -308,18 +315,19 @@ func (h *history) of(match wamp.Match, uri string) (events []*cluster.Event, ful
 			full = full || dropped
 		}
 	}
-	if sources > 1 { // rules overlap
+	if sources > 1 { // overlapping rules may hold the same event, so merge and deduplicate
 		slices.SortFunc(events, compareEvents)
 		events = slices.CompactFunc(events, func(a, b *cluster.Event) bool { return compareEvents(a, b) == 0 })
 	}
 	return events, full
 }
 
-// copyStep is how many events copyFrom copies before it lets publishers take the lock.
+// copyStep is the number of events that copyFrom copies before it releases history.mu to let publishers run.
 const copyStep = 4096
 
-// copyFrom returns the events of a rule without its surplus, from first on or, if that is nil, all. full reports whether
-// older events were dropped. It copies the newest events first, so that those that are dropped meanwhile leave no hole.
+// copyFrom returns the events of t from first on, or from the start if first is nil. It omits the events beyond the rule's
+// limits (t.surplus). full is true if older events were dropped. It copies in steps, the newest events first, so that events
+// that are dropped meanwhile leave no hole.
 func (h *history) copyFrom(t *topicHistory, first *cluster.Event) (events []*cluster.Event, full bool) {
 	var parts [][]*cluster.Event
 	for more := true; more; {
@@ -344,8 +352,8 @@ func (h *history) copyFrom(t *topicHistory, first *cluster.Event) (events []*clu
 	return slices.Concat(parts...), full
 }
 
-// publications returns the range of events between the publications of the filter. It is empty when
-// one of them is not stored.
+// publications returns the index range of all that lies within the filter's publication id bounds. The range is empty if a
+// bound's publication is not in all.
 func (f *Filter) publications(all []*cluster.Event) (from, until int) {
 	from, until = 0, len(all)
 	find := func(id wamp.ID) int {

@@ -12,10 +12,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxScan bounds the events of each origin and rule that one page examines. Publishers wait meanwhile.
+// maxScan is the maximum number of events per publishing router and rule that are examined for one page of the history.
+// Publishers are blocked during the scan.
 const maxScan = 256
 
-// originIndex has the events of a rule by origin, in the order of their places.
+// originIndex maps an origin (a publishing router's id) to its stored events under one history rule, sorted by sequenceOf.
 type originIndex map[uint32][]*cluster.Event
 
 func comparePlaces(a, b *cluster.Event) int {
@@ -34,21 +35,22 @@ func (x originIndex) remove(e *cluster.Event) {
 		return
 	}
 	at := 0
-	if list[0] != e { // without an origin, places and stamps have different orders
+	// Events without an origin are sorted by arrival here, so the event with the oldest Stamp may not be first.
+	if list[0] != e {
 		at, _ = slices.BinarySearchFunc(list, e, comparePlaces)
 	}
 	copy(list[1:], list[:at])
 	list[0], x[e.Origin] = nil, list[1:]
 }
 
-// between returns the events of one origin with a place above after, and not above until.
+// between returns the events e of list with after < sequenceOf(e) <= until. list must be sorted by sequenceOf.
 func between(list []*cluster.Event, after, until uint64) []*cluster.Event {
 	list = list[sort.Search(len(list), func(i int) bool { return place(list[i]) > after }):]
 	return list[:sort.Search(len(list), func(i int) bool { return place(list[i]) > until })]
 }
 
-// scan returns the first events of a topic or pattern between two positions, in the order of their places. end
-// is behind all that it examined, and more reports whether it stopped early.
+// scan returns the first stored events of a topic or pattern between the positions from and until, sorted by sequenceOf. end
+// is the position after all examined events, and more is true if the scan stopped early because of maxScan.
 func (h *history) scan(match wamp.Match, uri string, from, until cursor.Position) (events []*cluster.Event, end cursor.Position, more bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -76,10 +78,11 @@ func (h *history) scan(match wamp.Match, uri string, from, until cursor.Position
 		}
 	}
 	slices.SortFunc(events, comparePlaces)
-	return slices.CompactFunc(events, func(a, b *cluster.Event) bool { return compareEvents(a, b) == 0 }), end, more // rules may overlap
+	return slices.CompactFunc(events, func(a, b *cluster.Event) bool { return compareEvents(a, b) == 0 }), end, more // overlapping rules yield duplicates
 }
 
-// arrivedNear reports whether an event without an origin arrived within clockMargin of a time.
+// arrivedNear reports whether a matching event that no router has sequenced (Origin 0) arrived within clockMargin of the
+// time at.
 func (h *history) arrivedNear(match wamp.Match, uri string, at uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

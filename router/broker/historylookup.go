@@ -8,16 +8,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// eventLookup indexes the events of a rule for the testaments of a lost replica, of which there can be thousands. The
-// first testament builds it, so that publications do not pay for it at other times. It is guarded by history.mu.
+// eventLookup indexes the events of one history rule by topic and by publication id. It speeds up publishing the testaments
+// of a lost router, of which there can be thousands. It is built on first use, so that ordinary publications do not pay for
+// it. history.mu guards it.
 type eventLookup struct {
 	newestByTopic map[string]*cluster.Event
-	// byPublication has several events for a testament that was published twice.
+	// byPublication maps a publication id to its stored events. There are several if a testament was published twice.
 	byPublication map[wamp.ID][]*cluster.Event
 	addedSinceUse int
 }
 
-// useLookup returns the lookup of a rule, and builds it if necessary.
+// useLookup returns the index of t's events, building it if necessary, and marks it as recently used.
 func (t *topicHistory) useLookup() *eventLookup {
 	if t.lookup == nil {
 		t.lookup = &eventLookup{
@@ -32,7 +33,8 @@ func (t *topicHistory) useLookup() *eventLookup {
 	return t.lookup
 }
 
-// addToLookup indexes a new event. It drops an unused lookup once its upkeep has cost as much as a new one would.
+// addToLookup adds e to t.lookup, if that index exists. It discards an unused index once updating it has cost as much as
+// rebuilding it would.
 func (t *topicHistory) addToLookup(e *cluster.Event) {
 	if t.lookup == nil {
 		return
@@ -52,7 +54,7 @@ func (l *eventLookup) add(e *cluster.Event) {
 	}
 }
 
-// remove removes the oldest event of the rule. l may be nil.
+// remove removes an event from the index. It must be the oldest event of its history rule. l may be nil.
 func (l *eventLookup) remove(oldest *cluster.Event) {
 	if l == nil {
 		return
@@ -68,7 +70,8 @@ func (l *eventLookup) remove(oldest *cluster.Event) {
 	l.byPublication[oldest.Publication] = copies
 }
 
-// find returns the largest stamp among the stored events on the topic of e, and the stored copies of e.
+// find returns the latest timestamp among the stored events on e's topic, and the stored events with e's topic and
+// publication id.
 func (h *history) find(e *cluster.Event) (newest uint64, copies []*cluster.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -85,8 +88,8 @@ func (h *history) find(e *cluster.Event) (newest uint64, copies []*cluster.Event
 	return newest, slices.DeleteFunc(copies, func(other *cluster.Event) bool { return other.Topic != e.Topic })
 }
 
-// newest returns the largest stamp among the stored events on the event's topic, and the stamp of
-// the event itself if it is stored.
+// newest returns the latest timestamp among the stored events on e's topic. own is the timestamp under which e itself is
+// stored, or 0.
 func (h *history) newest(e *cluster.Event) (newest, own uint64) {
 	newest, copies := h.find(e)
 	for _, known := range copies {
@@ -95,8 +98,8 @@ func (h *history) newest(e *cluster.Event) (newest, own uint64) {
 	return newest, own
 }
 
-// hasCopy reports whether an event without an origin, which another replica has stored, is stored here too. Each replica
-// may have given it another stamp.
+// hasCopy reports whether this history already contains kept, an event with Origin 0 from another router's history. Each
+// router may have given such an event a different Stamp, so it compares publication ids and arrival times.
 func (h *history) hasCopy(kept *cluster.Event) bool {
 	arrival, _ := kept.Options.Uint(previousOption)
 	_, copies := h.find(kept)

@@ -13,18 +13,20 @@ import (
 )
 
 const (
-	// maxEvictionBytes bounds the evictions of a realm. Each costs its topic and evictionOverhead.
+	// maxDropLogBytes limits the size of a realm's dropLog. Each entry is charged the length of its topic plus
+	// dropEntryOverhead.
 	maxEvictionBytes = 64 << 10
 	evictionOverhead = 64
-	// maxEvictedOptions bounds the options of an addressed event, and is what they cost in addition.
+	// maxDropEntryOptions is the maximum size of the options that the dropLog stores for an event with selected subscribers.
+	// Each such entry is charged this size in addition.
 	maxEvictedOptions = 512
 )
 
-// evictions has the last event of each topic that left a history.
+// dropLog records, for each topic, the last event that was dropped from the history.
 //
-// A gap notice only means that events may be missing: the history may have dropped those of other topics. An eviction
-// beyond a reader's position proves that one of its own is gone. The record is bounded, so it may lack a proof, but it
-// never reports a false loss.
+// A gap notice only means that events may be missing, since the history may have dropped only events of other topics. An
+// entry beyond a reader's position proves that the reader has missed an event. The log is bounded, so it may lack such a
+// proof, but it never reports a false loss.
 type evictions struct {
 	// mu is locked after history.mu.
 	mu      sync.Mutex
@@ -32,7 +34,8 @@ type evictions struct {
 	bytes   int
 }
 
-// evictionKey keeps an event for selected subscribers from replacing one for all: it proves nothing about the others.
+// dropKey identifies an entry of the dropLog. Events for selected subscribers (addressed) have a separate entry. They prove
+// no loss for other subscribers, so they must not replace the entry of an event for all.
 type evictionKey struct {
 	topic     string
 	addressed bool
@@ -48,14 +51,15 @@ func (k evictionKey) cost() int {
 type eviction struct {
 	origin uint32
 	stamp  uint64
-	// declared is set if a rule names exactly this topic. The many topics of a pattern do not displace it.
+	// declared is true if a history rule names exactly this topic. Such entries are kept in preference to the many topics of
+	// a pattern.
 	declared bool
-	// options are those of an addressed event.
+	// options holds the dropped event's options if it was for selected subscribers.
 	options wamp.Dict
 }
 
-// note records that a rule has dropped an event. It skips an event without an origin: each replica numbers such
-// an event by itself, so it cannot be compared with a reader's position.
+// note records that e was dropped from the history of rule. It skips events with Origin 0, which each router numbers on its
+// own, so that they cannot be compared with a reader's position.
 func (x *evictions) note(rule HistoryRule, e *cluster.Event) {
 	key := evictionKey{topic: e.Topic, addressed: mayHaveAudience(e.Options)}
 	if e.Origin == 0 || key.addressed && len(e.Options.Raw) > maxEvictedOptions {
@@ -68,8 +72,9 @@ func (x *evictions) note(rule HistoryRule, e *cluster.Event) {
 	x.add(key, next)
 }
 
-// mayHaveAudience reports false only if a stored event is for all subscribers. It parses nothing, since publishers wait for
-// it. A router has written these keys, so they contain no escapes.
+// mayHaveAudience reports whether the stored options of an event may select subscribers. False positives are possible. It
+// only searches the bytes, because publishers are blocked meanwhile. That is safe because a router wrote the keys, so they
+// contain no escapes.
 func mayHaveAudience(stored wamp.Dict) bool {
 	return bytes.Contains(stored.Raw, []byte("eligible")) || bytes.Contains(stored.Raw, []byte("exclude"))
 }
@@ -94,7 +99,8 @@ func (x *evictions) add(key evictionKey, next eviction) {
 	x.bytes += key.cost()
 }
 
-// shrink keeps only declared topics, in at most half of the room.
+// shrink deletes all entries except those of topics that a history rule names exactly, and keeps about half of
+// maxDropLogBytes at most.
 func (x *evictions) shrink() {
 	x.bytes = 0
 	maps.DeleteFunc(x.byTopic, func(key evictionKey, e *eviction) bool {
@@ -106,7 +112,8 @@ func (x *evictions) shrink() {
 	})
 }
 
-// anyBetween reports whether a reader's evicted event of a wanted topic is in until, and not in from.
+// anyBetween reports whether the log proves that reader has missed an event between the positions from and until, on a topic
+// for which wanted returns true.
 func (x *evictions) anyBetween(reader *session.Session, from, until cursor.Position, wanted func(topic string) bool) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -119,7 +126,8 @@ func (x *evictions) anyBetween(reader *session.Session, from, until cursor.Posit
 	return false
 }
 
-// encode returns the evictions of unaddressed events for a summary, so that they outlast a rolling update.
+// encode returns the log's entries for the history summary that is sent to other routers, so that they survive a rolling
+// update. Events for selected subscribers are left out.
 func (x *evictions) encode() map[string]any {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -133,7 +141,7 @@ func (x *evictions) encode() map[string]any {
 	return encoded
 }
 
-// merge adds the result of another replica's encode.
+// merge adds the entries that another router's dropLog.encode has produced.
 func (x *evictions) merge(encoded wamp.Value) {
 	byTopic, _ := encoded.Dict()
 	for topic, value := range byTopic.All() {

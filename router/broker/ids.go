@@ -13,25 +13,25 @@ type topicName struct {
 
 func (s *subscription) name() topicName { return topicName{s.match, s.uri} }
 
-// subscriptionIDs is a Realm that chooses the public ids of subscriptions.
+// subscriptionIDs is implemented by a Realm that allocates the cluster-wide (public) ids of subscriptions.
 type subscriptionIDs interface {
 	NewSubscriptionID(match cluster.Match, topic string) wamp.ID
 }
 
 var _ subscriptionIDs = (*cluster.Realm)(nil)
 
-// giveID chooses the ids of a new subscription. Called with c.mu held.
+// assignIDs sets the public id of the new subscription s, and the id that its client receives. Called with c.mu held.
 func (c *Client) giveID(s *subscription) {
 	s.publicID = c.broker.publicID(s.name())
 	s.id = c.session.GivenID(s.publicID)
-	for c.byID[s.id] != nil { // two hashes are equal
+	for c.byID[s.id] != nil { // hash collision with another subscription of this session
 		s.publicID = wamp.RandomID()
 		s.id = c.session.GivenID(s.publicID)
 	}
 }
 
-// publicID returns the public id for a new subscription. That of a topic with a history rule never changes,
-// since clients read the history by it, also while the topic has no subscribers.
+// publicID returns the cluster-wide id for a new subscription to name. The id of a topic with a history rule never changes,
+// because clients use it to read the history, also while the topic has no subscribers.
 func (b *Broker) publicID(name topicName) wamp.ID {
 	if id, ok := b.HistoryID(name.match, name.uri); ok {
 		return id
@@ -59,7 +59,8 @@ func (c *Client) GivenID(match wamp.Match, uri string) wamp.ID {
 	return 0
 }
 
-// SubscribersWithOwnIDs returns the sessions on this replica that get the events of a topic and have ids of their own.
+// SubscribersWithOwnIDs returns the local sessions that receive the events of topic and use session-specific registration
+// and subscription ids (Session.OwnIDs).
 func (b *Broker) SubscribersWithOwnIDs(topic string) map[wamp.ID]struct{} {
 	sessions := map[wamp.ID]struct{}{}
 	for _, t := range b.find(topic, nil) {
@@ -72,7 +73,7 @@ func (b *Broker) SubscribersWithOwnIDs(topic string) map[wamp.ID]struct{} {
 	return sessions
 }
 
-// PublishLocalTo is PublishLocal for one session.
+// PublishLocalTo is like PublishLocal, but delivers the event only to the given session.
 func (b *Broker) PublishLocalTo(session wamp.ID, topic string, payload wamp.Payload) {
 	event := &cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
 	b.deliver(event, &options{audience: &audience{eligible: []wamp.ID{session}}}, nil)
@@ -84,8 +85,8 @@ type historyIDs struct {
 	byID   map[wamp.ID]topicName
 }
 
-// newHistoryIDs gives each rule the hash of its name, or the next number that no earlier rule has. So the ids are
-// the same on every replica.
+// newHistoryIDs assigns each rule a subscription id: the hash of its topic or, after a collision, the next free number. So
+// the ids are the same on every router.
 func newHistoryIDs(realm string, rules []HistoryRule) *historyIDs {
 	ids := &historyIDs{byName: map[topicName]wamp.ID{}, byID: map[wamp.ID]topicName{}}
 	for _, rule := range rules {
@@ -110,7 +111,7 @@ func (b *Broker) HistoryID(match wamp.Match, uri string) (wamp.ID, bool) {
 	return id, ok
 }
 
-// HistoryTopic is the inverse of HistoryID.
+// HistoryTopic returns the topic or pattern of the history rule with this subscription id. It is the inverse of HistoryID.
 func (b *Broker) HistoryTopic(subscription wamp.ID) (match wamp.Match, uri string, ok bool) {
 	name, ok := b.historyIDs.Load().byID[subscription]
 	return name.match, name.uri, ok

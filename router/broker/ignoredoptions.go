@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// WAMP requires a router to ignore the options that it does not know. An event whose publisher has misspelt its audience
-// therefore reaches all subscribers, and only the log can report that.
+// WAMP requires a router to ignore unknown options. If a publisher misspells an option such as eligible, the event therefore
+// reaches all subscribers, and the router can only log a warning.
 
 // maxNotedName is how many bytes of an option's name are logged.
 const maxNotedName = 128
@@ -19,23 +19,25 @@ const maxNotedName = 128
 // audienceLike matches the names that begin like eligible or exclude, in any case and with the usual typing errors.
 var audienceLike = regexp.MustCompile(`(?i)^(x?_)?(el+[ie]?g|ex[ck]?lu|excul)`)
 
-// isMisspeltAudience reports whether the name of an option resembles one that selects subscribers, but is unknown.
+// isMisspeltAudience reports whether key is an unknown option that looks like a misspelling of eligible or exclude.
 func isMisspeltAudience(key string) bool {
-	if key == "" || !strings.ContainsRune("eExX_", rune(key[0])) { // spares the options between replicas the expression
+	// Fast path, which skips the regular expression for the routers' internal options.
+	if key == "" || !strings.ContainsRune("eExX_", rune(key[0])) {
 		return false
 	}
 	word, _, _ := strings.Cut(key, "_")
 	return word != "eligible" && word != "exclude" && audienceLike.MatchString(key)
 }
 
-// optionNote is a log line about an option that may not select the subscribers that its publisher means.
+// optionNote is a log message about a publish option that may not select the subscribers that the publisher intended.
 type optionNote struct {
 	option  string
 	level   slog.Level
 	message string
 }
 
-// noteOn returns the note about an option, if it needs one.
+// noteOn returns the log message for a publish option that may not work as intended. It returns false if there is nothing to
+// log.
 func noteOn(key string, value wamp.Value, rules *auth.Realm) (optionNote, bool) {
 	note := optionNote{option: key[:min(len(key), maxNotedName)], level: slog.LevelWarn}
 	name, eligible, isAttribute := attributeIn(key)
@@ -60,7 +62,8 @@ func noteOn(key string, value wamp.Value, rules *auth.Realm) (optionNote, bool) 
 	return note, true
 }
 
-// logOptionNotes logs the notes about the options of a publication, each once for the realm.
+// logOptionNotes logs the options of a publication that may not select the intended subscribers. Each message is logged once
+// per realm and option.
 func (c *Client) logOptionNotes(topic string, given wamp.Dict) {
 	rules := c.session.Access.Load()
 	for key, value := range given.All() {
@@ -86,7 +89,8 @@ func (c *Client) logNote(topic string, note optionNote) {
 	}
 }
 
-// refuseOptions answers a PUBLISH with an invalid option. It logs the error if the publisher has asked for no answer.
+// refuseOptions rejects a PUBLISH with an invalid option. It sends an ERROR if acknowledge is true, and otherwise logs the
+// error.
 func (c *Client) refuseOptions(m *wamp.Message, acknowledge bool, invalid error) {
 	if acknowledge {
 		c.session.Refuse(wamp.Publish, m.Request, wamp.ErrInvalidArgument, invalid.Error())

@@ -12,31 +12,32 @@ import (
 )
 
 const (
-	// holeWait is how long events wait for an earlier one of their origin. Replicas exchange their
-	// histories when they link, which fills most holes.
+	// holeWait is how long history events are held back while an earlier event from the same router is missing. Routers
+	// exchange their histories when they connect, which supplies most missing events.
 	holeWait = 5 * time.Second
 	// loadTime is how long a new replica may take to receive the histories of the others.
 	loadTime = time.Minute
 
-	// Between replicas, Event.Origin and Event.Previous travel as options.
+	// originOption and previousOption are the option keys in which routers send each other Event.Origin and Event.Previous.
 	originOption, previousOption = "origin", "previous"
 )
 
-// journal admits the events of the history in the order of each origin, and records what is missing. It
-// makes positions mean the same on every replica.
+// journal accepts ("admits") the history events of each publishing router ("origin") in their original order, and records
+// which events never arrived. This makes a history position mean the same on every router.
 type journal struct {
 	// mu is locked after retained.mu, and before history.mu and subscription.mu.
 	mu       sync.Mutex
 	origin   uint32
 	admitted cursor.Position
-	lost     cursor.Position // up to the last event of each origin that never arrived
-	followed bool            // there has been a follower
+	lost     cursor.Position // for each publishing router, the last event that never arrived
+	followed bool            // true once any subscription has asked for history positions
 	began    time.Time
-	overdue  bool // see noteAge
+	overdue  bool // true if very late events must be reported as a loss; see noteAge
 
-	pending      map[uint32][]pendingEvent // by origin, in the order of stamps
+	// pending maps a publishing router to its events that wait for a missing predecessor, sorted by Stamp.
+	pending      map[uint32][]pendingEvent
 	pendingBytes int
-	timer        *time.Timer // set while events are pending
+	timer        *time.Timer // runs expireHoles; set while events are pending
 }
 
 type pendingEvent struct {
@@ -44,7 +45,8 @@ type pendingEvent struct {
 	until time.Time
 }
 
-// place returns the value of an event in a position: its stamp or, without an origin, its arrival.
+// sequenceOf returns the value by which e is compared with a history position: its Stamp or, if no router has sequenced it
+// (Origin 0), its arrival time.
 func place(e *cluster.Event) uint64 {
 	if e.Origin == 0 {
 		return e.Previous
@@ -52,30 +54,32 @@ func place(e *cluster.Event) uint64 {
 	return e.Stamp
 }
 
-// present returns the position of a subscriber that has all admitted events. Called with journal.mu held.
+// currentPosition returns the history position of a subscriber that has received all events accepted so far. Called with
+// journal.mu held.
 func (b *Broker) present() cursor.Position {
 	p := b.journal.admitted
 	p.Issuer, p.Time = b.journal.origin, b.clock.next()
 	return p
 }
 
-// admitted returns journal.admitted.
+// admitted returns the position up to which the journal has accepted events. It locks journal.mu.
 func (b *Broker) admitted() cursor.Position {
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()
 	return b.journal.admitted
 }
 
-// noteAge notes events that arrive so late, after a long split, that the text of a position may wrongly include
-// them. The next summary then reports a loss. Called with journal.mu held.
+// noteAge sets j.overdue if arrived contains new events that are very old, as after a long network partition. An encoded
+// position omits old cursors, so it may wrongly claim to include those events. The next applySummary then reports a loss.
+// Called with journal.mu held.
 func (j *journal) noteAge(arrived cursor.Position) {
 	if now := time.Now(); now.Sub(j.began) > loadTime && arrived.Beyond(j.admitted).HasQuiet(now) {
 		j.overdue = true
 	}
 }
 
-// record adds an event to the history and passes it to followers. An event of this replica has no stamp yet,
-// and gets one above after.
+// record adds e to the history, and delivers it to the history's followers once its predecessors have arrived. A locally
+// published event has no Stamp yet, and is assigned a Stamp greater than after.
 func (b *Broker) record(e *cluster.Event, after uint64) {
 	j := &b.journal
 	j.mu.Lock()
@@ -88,7 +92,7 @@ func (b *Broker) record(e *cluster.Event, after uint64) {
 	case e.Stamp == 0:
 		e.Origin, e.Previous = j.origin, j.admitted.Of(j.origin)
 		e.Stamp = b.clock.after(max(after, e.Previous))
-	default: // a testament of a lost replica, or an event that its replica has not recorded
+	default: // a testament from a lost router, or an event that the publisher's router has not added to its history
 		e.Previous = b.clock.next()
 	}
 	if !placed {
@@ -112,7 +116,7 @@ func (b *Broker) record(e *cluster.Event, after uint64) {
 	}
 }
 
-// recordKept is record for an event from the history of another replica.
+// recordReplicated adds an event from another router's copy of the history to this router's history.
 func (b *Broker) recordKept(e *cluster.Event) {
 	if origin, placed := e.Options.Uint(originOption); placed {
 		if origin == 0 && b.history.Load().hasCopy(e) {
@@ -133,7 +137,7 @@ func (b *Broker) admit(e *cluster.Event) {
 	b.deliverToFollowers(e)
 }
 
-// postpone keeps an event whose predecessor has not arrived.
+// postpone queues e until the previous event from the same router arrives, or until holeWait has passed.
 func (b *Broker) postpone(e *cluster.Event) {
 	j := &b.journal
 	list := j.pending[e.Origin]
@@ -154,7 +158,8 @@ func (b *Broker) postpone(e *cluster.Event) {
 	}
 }
 
-// admitPending admits the pending events of an origin whose predecessors are admitted, or not above a stamp.
+// admitPending accepts the queued events from the router origin that no longer wait for a predecessor. Predecessors with
+// timestamps up to complete are not waited for.
 func (b *Broker) admitPending(origin uint32, complete uint64) {
 	j := &b.journal
 	list := j.pending[origin]
@@ -171,7 +176,8 @@ func (b *Broker) admitPending(origin uint32, complete uint64) {
 	}
 }
 
-// skipHole marks the missing events before the first pending one of an origin as lost.
+// skipHole stops waiting for the events that are missing before the first queued event from the router origin. It marks them
+// as lost, and sends gap notices.
 func (b *Broker) skipHole(origin uint32) {
 	j := &b.journal
 	missing := j.pending[origin][0].Previous

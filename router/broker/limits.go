@@ -2,33 +2,36 @@ package broker
 
 import "github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 
-// Limits bounds what clients can make a broker store. Zero fields have defaults.
+// Limits limits the subscriptions, events and testaments that clients can make a broker store. Zero fields select the
+// defaults.
 type Limits struct {
-	// Subscriptions of one session. Their URIs may take 1 KiB for each, in total. Default 10,000.
+	// Subscriptions is the maximum number of subscriptions of one session. Their URIs may total 1 KiB times this number.
+	// Default 10,000.
 	Subscriptions int
-	// Retained events of the realm, and their bytes; the oldest are dropped first. Default 10,000
-	// and 64 MiB.
+	// Retained and RetainedBytes limit the number and total size of the realm's retained events. The oldest are dropped
+	// first. Default 10,000 and 64 MiB.
 	Retained      int
 	RetainedBytes int
-	// RetainedReply is how many retained events a subscription to a pattern gets, the newest ones.
-	// Default 1000.
+	// RetainedReply is the maximum number of retained events that a new subscription to a pattern receives. The newest are
+	// sent. Default 1000.
 	RetainedReply int
-	// HistoryBytes are shared evenly by the topics that keep history. Default 64 MiB.
+	// HistoryBytes is the maximum size of the realm's event history. It is divided evenly among the history rules. Default
+	// 64 MiB.
 	HistoryBytes int
-	// HistoryReply is how many events one answer of the history has, and HistoryReplyBytes how many
-	// bytes. Default 1000 and 4 MiB.
+	// HistoryReply and HistoryReplyBytes limit the number and total size of the events that one history query returns.
+	// Default 1000 and 4 MiB.
 	HistoryReply      int
 	HistoryReplyBytes int
-	// Testaments of one session, and their bytes. Default 100 and 1 MiB.
+	// Testaments and TestamentBytes limit the number and total size of one session's testaments. Default 100 and 1 MiB.
 	Testaments     int
 	TestamentBytes int
-	// Lasting is the part of the router's memory for the URIs of subscriptions and for testaments.
-	// If it is nil, they are not limited.
+	// Lasting is the share of the router's memory budget for long-lived data, such as subscriptions and testaments. Nil
+	// means no limit.
 	Lasting *budget.Share
-	// Cap is the memory of the realm, of which stored events may use a quarter. It may be nil.
+	// Cap is the realm's memory budget, of which stored events may use a quarter. It may be nil.
 	Cap *budget.Budget
-	// Store bounds the events that all realms of a router store together. By default the realm has
-	// its own.
+	// Store limits the memory for the stored events of all realms of a router together. By default the realm gets its own
+	// Store, without a limit.
 	Store *Store
 }
 

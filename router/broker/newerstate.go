@@ -8,15 +8,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A device whose restart changes both its instance name and its testament looks like a sibling (successors.go). The
-// testament of a sibling must be delivered, and the state of a restarted device must remain. So both happen: a late event
-// that would replace the retained event of a younger, open session with the same authid is delivered without being
-// retained, and that retained event is delivered again.
+// If a restart changes both a device's instance name and its testament, the device looks like a different client with the
+// same authid (successors.go). A different client's testament must be delivered, but a restarted device's retained event
+// must remain. So the broker does both. If a testament or another late event would replace the retained event of a newer,
+// open session with the same authid, it is delivered without being retained. The retained event is then delivered again.
 //
-// Each replica repeats the event for its own subscribers. One publication for all could overtake the testament, which each
-// replica delivers at its own time when the device's earlier router is lost.
+// Each router repeats the retained event for its own subscribers. A single cluster-wide publication could overtake the
+// testament, which each router delivers at its own time when the device's previous router is lost.
 
-// newerState returns the retained event that a late event must not replace, or nil.
+// newerState returns the retained event that e must not replace, or nil. That applies if e is a testament or another late
+// event, and a newer open session with the same authid has published the retained event.
 func (b *Broker) newerState(e *cluster.Event) *cluster.Event {
 	by, ok := authorOf(e)
 	if !ok || !by.late {
@@ -35,14 +36,15 @@ func (b *Broker) newerState(e *cluster.Event) *cluster.Event {
 	return state
 }
 
-// repetition is a retained event that was delivered again.
+// repetition is a retained event that was delivered a second time, to follow an older session's testament.
 type repetition struct {
 	event    *cluster.Event
 	audience *audience
 }
 
-// deliverKeepingState is storeAndDeliver for an event that may be late. The repetition is nil unless there is a newer state.
-// For a late event, successors.mu must be held.
+// deliverKeepingState is like storeAndDeliver, but does not let a late event, such as a testament, replace a newer session's
+// retained event. In that case it delivers the retained event again and returns that repetition; otherwise the repetition is
+// nil. For a late event, successors.mu must be held.
 func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Client) (backpressure, *repetition) {
 	var state *cluster.Event
 	if o.retain {
@@ -53,7 +55,7 @@ func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Clien
 	}
 	o.retain = false
 	readers := b.storeAndDeliver(e, o, except)
-	// The other replicas decide for themselves, so they get the event like any retained one.
+	// Each router makes this decision itself, so forward the event to all routers like any retained event.
 	e.Everywhere = true
 	if e.Stamp == 0 {
 		e.Stamp = b.clock.after(state.Stamp)
@@ -61,8 +63,8 @@ func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Clien
 	return readers, b.repeat(state, e)
 }
 
-// repeat delivers a retained event again after a late one. All replicas derive the same id and stamp, so a history has
-// the repetition once.
+// repeat delivers the retained event state again after the event late. All routers derive the same publication id and
+// timestamp, so the history contains the repetition only once.
 func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 	owner, _ := authorOf(state)
 	e := &cluster.Event{
@@ -74,7 +76,8 @@ func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 		return nil // stored options are valid
 	}
 	o.retain = false
-	o.recorded = !o.audience.bySession() && b.history.Load().wants(e.Topic) // the publisher's exclusion does not prevent that
+	// Decide this before the publisher is excluded by session id below, which would keep the event out of the history.
+	o.recorded = !o.audience.bySession() && b.history.Load().wants(e.Topic)
 	if o.publisher != 0 {
 		if o.audience == nil {
 			o.audience = &audience{}
@@ -86,7 +89,8 @@ func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 	return &repetition{event: e, audience: o.audience}
 }
 
-// exportRepetition passes a repetition to the webhooks that have got the late event. r may be nil.
+// exportRepetition passes a repeated retained event to the webhooks, which have already received the testament before it. r
+// may be nil.
 func (b *Broker) exportRepetition(r *repetition) {
 	if r != nil {
 		b.export(r.event, r.audience)

@@ -2,22 +2,27 @@ package broker
 
 import "github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 
-// Replicas get a new history rule at different times. Until a replica has it, its events reach only the replicas with a
-// subscriber, and leave no hole in a journal. So it announces the rule, and those that had the rule earlier report a gap.
+// Routers load a new history rule at different times. Until a router has loaded it, that router's events reach only the
+// routers with a subscriber, and the others cannot detect that they are missing. So each router announces when it loads a
+// rule, and the routers that loaded it earlier report a gap.
 
-// newRuleOption has the key of such a rule. To older routers the announcement is an empty summary.
+// newRuleOption is the option in which a router announces the HistoryRule.key of a rule that it has just loaded. Older
+// routers treat the announcement as an empty history summary.
 const newRuleOption = "new_rule"
 
-// announceNewRules announces the rules whose events this replica may have published without recording them.
+// announceNewRules notifies the other routers of each rule that the previous history last did not cover, because this router
+// may have published matching events without recording them.
 func (b *Broker) announceNewRules(rules []HistoryRule, last *history) {
 	for _, rule := range rules {
 		if b.hadPublisher.Load() && !last.covers(rule.Match, rule.URI) {
-			go b.realm.Publish(summaryEvent(map[string]any{newRuleOption: rule.key()})) // a link may be full
+			// Use a goroutine, because Publish blocks while the link to another router is full.
+			go b.realm.Publish(summaryEvent(map[string]any{newRuleOption: rule.key()}))
 		}
 	}
 }
 
-// noteNewRule causes a gap notice for the positions of a rule so far, and for the followers that have resumed from one.
+// noteNewRule handles another router's announcement that it has just loaded the history rule key. All earlier positions in
+// that history now result in a gap notice, and subscribers that have already resumed get the notice at once.
 func (b *Broker) noteNewRule(key string) {
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()

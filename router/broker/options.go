@@ -11,16 +11,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// subscribeOptions are SUBSCRIBE.Options.
+// subscribeOptions holds the parsed SUBSCRIBE.Options.
 type subscribeOptions struct {
 	match    wamp.Match
 	retained bool
-	follow   bool             // with positions,
-	after    *cursor.Position // from this one, or else from now
+	follow   bool             // true if the client wants a history position with each event
+	after    *cursor.Position // the history position to resume from; nil starts at the present
 }
 
-// parseSubscribe reads SUBSCRIBE.Options. A null option counts as not given: some clients send
-// every option that they support, with undefined for those that the application did not set.
+// parseSubscribe parses SUBSCRIBE.Options. A null option is treated as absent, because some clients send every option that
+// they support, even if the application did not set it.
 func parseSubscribe(d wamp.Dict) (o subscribeOptions, err error) {
 	for key, value := range d.All() {
 		if value.IsNull() {
@@ -56,7 +56,8 @@ func parseSubscribe(d wamp.Dict) (o subscribeOptions, err error) {
 	return o, nil
 }
 
-// options are PUBLISH.Options, and the part of them that other replicas get.
+// options holds the parsed PUBLISH.Options, or the subset that is forwarded between routers, plus state for the event's
+// delivery.
 type options struct {
 	acknowledge bool
 	includeMe   bool // exclude_me is false
@@ -64,30 +65,33 @@ type options struct {
 	retain      bool
 	passthru    bool
 	traced      bool
-	transparent bool      // the older form of passthru
-	byAttribute bool      // an option names an attribute, whatever its value
-	misspelt    bool      // see isMisspeltAudience
-	nullList    bool      // an option that would list the eligible subscribers is null
+	transparent bool      // true if enc_algo is set, the older form of payload passthru
+	byAttribute bool      // true if any option is eligible_NAME or exclude_NAME, even if null
+	misspelt    bool      // true if an option looks like a misspelt eligible or exclude
+	nullList    bool      // true if an option that begins with "eligible" is null
 	remote      bool      // the event was published at another replica
-	audience    *audience // nil: everyone
-	// publisher of a retained event that must not be sent to the publisher itself. It is set by the
-	// publisher's replica.
+	audience    *audience // the selected subscribers; nil means all
+	// publisher is the session that published a retained event and must not receive it, or 0. The publisher's router sets
+	// it.
 	publisher wamp.ID
-	recorded  bool             // in the journal, which delivers it to followers
-	after     *cursor.Position // set for that delivery
-	from      *Client          // the client on this replica that published the event, if any
-	answer    *access.Answer   // of the authorizer that allowed it, if any
+	// recorded is true if the event is added to the history, whose followers receive it from the journal.
+	recorded bool
+	// after is the history position after the event. It is set only for the delivery to followers of the history.
+	after  *cursor.Position
+	from   *Client        // the client on this replica that published the event, if any
+	answer *access.Answer // the dynamic authorizer's decision on the publication, or nil
 }
 
-// publisherOption is the option that holds the publisher of a retained event between replicas.
+// publisherOption is the option key in which routers forward the session id of a retained event's publisher.
 const publisherOption = "publisher"
 
-// amongOption holds the sessions of the option eligible, or false without that option, when an
-// event selects subscribers by an attribute. The option eligible is then empty, so that routers
-// that do not support attributes deliver the event to no one.
+// amongOption is the key under which routers forward the publisher's eligible list, or false if there is none, when an event
+// also has an eligible_NAME option. The option eligible is then sent empty, so that routers without support for attributes
+// deliver the event to no subscriber.
 const amongOption = "among"
 
-// write writes the audience of an event for other replicas.
+// write writes the options that select subscribers to w, in the form that is forwarded to other routers. given holds the
+// publisher's original options.
 func (a *audience) write(w *wamp.DictWriter, given wamp.Dict) {
 	a.writeVerified(w)
 	if a.rewritten {
@@ -124,8 +128,8 @@ func parseForwarded(d wamp.Dict) (o options, err error) {
 	return o, err
 }
 
-// parseOptions reads PUBLISH.Options. Acknowledge is valid even with an error, so that the client
-// gets an answer when it requested one.
+// parseOptions parses PUBLISH.Options. o.acknowledge is valid even if there is an error, so that a client that requested an
+// acknowledgement gets the ERROR.
 func parseOptions(d wamp.Dict) (o options, err error) {
 	if len(d.Raw) <= len("{}") {
 		return o, nil
@@ -135,7 +139,7 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 		if _, _, ok := attributeIn(key); ok {
 			o.byAttribute = true
 		}
-		if value.IsNull() { // not given
+		if value.IsNull() { // a null option is treated as absent
 			o.nullList = o.nullList || strings.HasPrefix(key, "eligible")
 			continue
 		}

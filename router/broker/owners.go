@@ -13,19 +13,23 @@ import (
 )
 
 // A retained event has an owner if its publisher may use the topic only because of a permission with {authid} or an
-// attribute. Such clients or tenants are kept apart, so one of them must not displace the events of the others. When a
-// realm has too many retained events, the owner that stores most therefore loses its oldest one.
+// attribute. The owner is that client or tenant. Such permissions isolate owners from each other, so one owner must not
+// displace the events of the others. When a realm has too many retained events, the owner that stores most therefore loses
+// its oldest event.
 
 const (
-	// ownerOption is the option that holds a hash of the owner's name between replicas. Older routers ignore it.
+	// ownerOption is the option key in which routers forward a hash of the client or tenant that owns a retained event.
+	// Older routers ignore it.
 	ownerOption = "owner"
-	// ownerBits keeps that hash exact in all serializations.
+	// ownerBits is the size of the hash in ownerOption. All serializations, including JSON, represent 53-bit integers
+	// exactly.
 	ownerBits = 53
-	// ownersDegree is the degree of owners.byWeight.
+	// ownersDegree is the degree of the B-tree owners.byWeight.
 	ownersDegree = 16
 )
 
-// markOwner adds the owner to the options of a retained event, if it has one.
+// markOwner adds ownerOption to the retained event e if the client may publish to its topic only through a permission with
+// {authid} or an attribute.
 func (c *Client) markOwner(e *cluster.Event) {
 	s := c.session
 	rules := s.Access.Load()
@@ -36,7 +40,8 @@ func (c *Client) markOwner(e *cluster.Event) {
 	}
 	name := s.Identity.AuthID
 	if shared.ForClient("", s.Identity.Attributes).Allows(auth.Publish, e.Topic) {
-		name = "." + s.Identity.Attributes.Get(shared.UnfilledAttribute()) // an authid with a dot owns nothing
+		// The dot keeps tenant names apart from authids, because an authid with a dot never owns a topic.
+		name = "." + s.Identity.Attributes.Get(shared.UnfilledAttribute())
 	}
 	w := wamp.StartDict(e.Options.Format, make([]byte, 0, len(e.Options.Raw)+32))
 	for key, value := range e.Options.All() {
@@ -46,22 +51,23 @@ func (c *Client) markOwner(e *cluster.Event) {
 	e.Options = w.Dict()
 }
 
-// owner has the retained events of one client.
+// owner tracks the retained events of one client or tenant.
 type owner struct {
-	// weight is the sum of owners.weightOf.
+	// weight is the owner's use of the realm's limits: the sum of owners.weightOf over its events.
 	weight int
-	// events has elements of retained.order, in their order. It is never empty.
+	// events lists the owner's elements of retained.order, the oldest first. It is never empty.
 	events list.List
-	// testaments has those of events that are testaments.
+	// testaments lists the subset of events that are testaments.
 	testaments list.List
 }
 
 func (o *owner) oldest() *list.Element { return firstOf(&o.events) }
 
-// firstOf returns the first of a list of elements of retained.order.
+// firstOf returns the first value in elements, a list whose values are elements of retained.order.
 func firstOf(elements *list.List) *list.Element { return elements.Front().Value.(*list.Element) }
 
-// insertInOrder adds an element of retained.order to a list of such elements, and returns its place there.
+// insertInOrder inserts at, an element of retained.order, into a list of such elements that is sorted by compareEvents. It
+// returns the new list element.
 func insertInOrder(elements *list.List, at *list.Element) *list.Element {
 	for before := elements.Back(); before != nil; before = before.Prev() {
 		if compareEvents(eventAt(before.Value.(*list.Element)), eventAt(at)) <= 0 {
@@ -73,22 +79,26 @@ func insertInOrder(elements *list.List, at *list.Element) *list.Element {
 
 func eventAt(at *list.Element) *cluster.Event { return at.Value.(*cluster.Event) }
 
-// owners is an index of the retained events that have an owner, and of the testaments. retained.mu guards it.
+// owners indexes the retained events by the client or tenant that owns them, and tracks which are testaments. It decides
+// which event to drop when the realm is full. retained.mu guards it.
 type owners struct {
-	// share is the number of bytes that weigh as much as one event.
+	// bytesPerWeight is the number of bytes that add 1 to an event's weight: the realm's byte limit divided by its event
+	// limit.
 	share  int
 	byHash map[uint64]*owner
-	// byWeight has the heaviest owner first, and among equal ones that of the oldest event.
+	// byWeight sorts the owners by descending weight. Among equal weights, the owner with the oldest event comes first.
 	byWeight *btree.BTreeG[*owner]
-	// places has the element of owner.events for an element of retained.order.
+	// elements maps an element of retained.order to the corresponding element of its owner's events list.
 	places map[*list.Element]*list.Element
-	// unowned is the weight of all other events.
+	// unowned is the total weight of the retained events without an owner.
 	unowned int
 
-	// testaments has the elements of retained.order that are testaments, in their order. They are the keys of testamentPlaces.
+	// testaments lists the elements of retained.order that are testaments, the oldest first. They are the keys of
+	// testamentEntries.
 	testaments      list.List
 	testamentPlaces map[*list.Element]testamentPlace
-	// modest is the weight up to which no owner stores far more than another.
+	// toleratedWeight is the weight up to which an owner's events are never dropped in preference to the realm's oldest
+	// testament.
 	modest int
 }
 
@@ -104,7 +114,7 @@ func isHeavier(a, b *owner) bool {
 	return cmp.Or(cmp.Compare(b.weight, a.weight), compareEvents(eventAt(a.oldest()), eventAt(b.oldest()))) < 0
 }
 
-// weightOf returns how much of the realm's limits an event takes. Small events weigh the same.
+// weightOf returns how much of the realm's limits on retained events e uses: 1, plus 1 for every bytesPerWeight bytes.
 func (all *owners) weightOf(e *cluster.Event) int { return 1 + eventSize(e)/all.share }
 
 func (all *owners) add(at *list.Element) {
@@ -151,8 +161,9 @@ func (all *owners) remove(at *list.Element) {
 	all.byWeight.ReplaceOrInsert(o)
 }
 
-// dispensable returns the element of retained.order to drop. An oldest event without an owner stays only
-// if one owner stores more than all publishers of such events together.
+// nextToDrop returns the element of retained.order to drop when the realm is full. That is normally the oldest event of the
+// owner that stores most. If the realm's oldest event has no owner, it is dropped instead, unless one owner outweighs all
+// unowned events together.
 func (all *owners) dispensable(order *list.List) *list.Element {
 	if 2*all.testaments.Len() > order.Len() {
 		return all.dispensableAmongTestaments()

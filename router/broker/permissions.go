@@ -10,7 +10,7 @@ func (s *subscription) request() access.Request {
 	return access.Request{Action: auth.Subscribe, Match: s.match, URI: s.uri}
 }
 
-// forbidden reports whether the subscription has to be revoked.
+// forbidden reports whether the current permissions refuse the subscription, so that it must be revoked.
 func (s *subscription) forbidden() bool {
 	return access.Decide(s.client.session.Role(), s.request(), s.answer.Load()).Refuses(auth.Subscribe)
 }
@@ -20,8 +20,8 @@ func (s *subscription) receives(topic string) bool {
 	return access.Receives(s.client.session.Role(), topic, s.answer.Load())
 }
 
-// permitted is receives for a subscription to one topic. It only compares pointers while the rules
-// are unchanged. Called with mu held.
+// permitted reports whether an exact subscription may still receive its topic's events. A positive result is cached until
+// the realm's rules change. Called with s.mu held.
 func (s *subscription) permitted() bool {
 	if rules := s.client.session.Access.Load(); rules != s.rules || rules == nil {
 		if !s.receives(s.uri) {
@@ -32,8 +32,8 @@ func (s *subscription) permitted() bool {
 	return true
 }
 
-// mayReceive is receives for a subscription to a pattern. It looks up the permissions once for
-// consecutive subscribers of one role.
+// mayReceive reports whether the pattern subscription s may receive events on this event's topic. It looks up the
+// permissions once for consecutive subscribers of one role.
 func (d *delivery) mayReceive(s *subscription) bool {
 	role := s.client.session.Role()
 	if d.role == nil || d.role != role {
@@ -43,7 +43,8 @@ func (d *delivery) mayReceive(s *subscription) bool {
 	return d.decision.With(s.answer.Load()).Allows(auth.Subscribe)
 }
 
-// Grants returns the subscriptions of the session. It may be called from any goroutine.
+// Grants returns the permission request and the authorizer's decision for each subscription of the session. It may be called
+// from any goroutine.
 func (c *Client) Grants() []access.Grant {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,14 +58,15 @@ func (c *Client) Grants() []access.Grant {
 // Recheck revokes the subscriptions that are no longer allowed. It may be called from any goroutine.
 func (c *Client) Recheck() {
 	for _, g := range c.Grants() {
-		// A cleared refusal revokes nothing. It withholds events until the review has asked the authorizer again.
+		// Do not revoke because of an authorizer's outdated refusal. It only withholds events until the authorizer has been
+		// asked again.
 		if !c.session.Outdated(g.Request, g.Answer.Load()) {
 			c.RecheckGrant(g.Request)
 		}
 	}
 }
 
-// RecheckGrant is Recheck for one subscription.
+// RecheckGrant revokes the subscription that r describes if it is no longer allowed. It may be called from any goroutine.
 func (c *Client) RecheckGrant(r access.Request) {
 	if s := c.subscriptionTo(r.Match, r.URI); s != nil && s.forbidden() {
 		s.revoking.Store(true)

@@ -10,48 +10,54 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Publishers go on while a reader catches up. So that the router's own slowness causes no gap, the reader pins its
-// position, and a full history keeps the events behind it as a surplus. Publishers wait for a replay only if it would
-// otherwise never end, or if there is no memory for the surplus. They never wait here for a client.
+// Publishers continue while a reader replays the history. So that the router's own slowness causes no gap, the reader pins
+// its position, and a full history keeps the reader's unread events beyond its limits (the surplus). Publishers wait for a
+// replay only if it would otherwise never end, or if there is no memory for the surplus. They never wait here for a slow
+// client.
 
 const (
-	// maxDebt is the pin.debt above which publishers wait.
+	// maxDebt is the number of bytes by which a history replay may fall behind (pin.debt) before publishers wait for it.
 	maxDebt = 8 << 20
-	// maxSurplus bounds the surplus of a rule, even if new readers keep pinning its oldest event.
+	// maxSurplus is the maximum number of bytes that a history rule keeps beyond its limits for replays, even if new readers
+	// keep pinning its oldest event.
 	maxSurplus = 4 * maxDebt
 )
 
-// pin is the position of a reader that catches up. It is guarded by pins.mu.
+// pin marks the position of a reader that replays the history, so that its unread events are not dropped. pins.mu guards it.
 type pin struct {
 	match wamp.Match
 	uri   string
 	at    cursor.Position
-	// paused is set while the replay waits for its client.
+	// paused is true while the replay waits for room in its client's send buffer.
 	paused bool
-	// debt grows by the bytes that are stored while the replay is not paused, and shrinks by half of the bytes that it
-	// sends. So a replay whose debt is bounded reaches the end of the history.
+	// debt measures how far the replay falls behind the publishers. It grows by the bytes that are stored while the replay
+	// is not paused, and shrinks by half of the bytes that the replay sends. So a replay with a bounded debt eventually
+	// reaches the end of the history.
 	debt int
-	// slack is the surplus that the pin holds while it is paused: the bytes that were stored while it was not. It becomes
-	// 0 when the history drops an event that the reader needs.
+	// slack is the number of bytes beyond its limits that the history keeps for this reader while the replay is paused. It
+	// grows by the bytes that are stored while the replay is not paused, and becomes 0 when the history drops an event that
+	// the reader needs.
 	slack int
 }
 
-// needs reports whether the reader gets a gap notice if a rule drops an event.
+// needs reports whether e lies after the reader's position in a history that it reads, so that dropping e would cause a gap
+// notice.
 func (p *pin) needs(rule HistoryRule, e *cluster.Event) bool {
 	return place(e) > p.at.Of(e.Origin) && rule.overlaps(p.match, p.uri)
 }
 
-// pins has the pins of a realm.
+// pins holds the positions of all readers that are replaying a realm's history.
 type pins struct {
 	// count is len(all), so that a publication needs no lock while there is no replay.
 	count atomic.Int32
 	// mu is locked after history.mu.
 	mu      sync.Mutex
 	all     []*pin
-	changed sync.Cond // a pin has moved, paused or ended
+	changed sync.Cond // signaled when a pin has moved, paused or been removed
 }
 
-// pinAt pins a position of a topic or pattern. unpin must follow.
+// pinAt registers a reader of a topic or pattern, so that the history keeps the events after the position at. The caller
+// must call unpin.
 func (b *Broker) pinAt(match wamp.Match, uri string, at cursor.Position) *pin {
 	p := &pin{match: match, uri: uri, at: at}
 	b.changePins(func() { b.pins.all = append(b.pins.all, p) })
@@ -71,7 +77,8 @@ func (b *Broker) movePin(p *pin, to cursor.Position, sentBytes int) {
 	})
 }
 
-// changePins calls change with pins.mu held. It then drops the surplus that no pin holds, and wakes waiting publishers.
+// changePins calls change with pins.mu held. It then drops the events beyond the history's limits that no reader needs any
+// more, and wakes the waiting publishers.
 func (b *Broker) changePins(change func()) {
 	b.pins.mu.Lock()
 	change()
@@ -81,7 +88,7 @@ func (b *Broker) changePins(change func()) {
 	b.pins.changed.Broadcast()
 }
 
-// charge records that a rule has stored an event.
+// charge adds the size of the newly stored event e to the debt and slack of each running replay that still has to read e.
 func (x *pins) charge(rule HistoryRule, e *cluster.Event) {
 	if x.count.Load() == 0 {
 		return
@@ -96,7 +103,8 @@ func (x *pins) charge(rule HistoryRule, e *cluster.Event) {
 	}
 }
 
-// hold reports whether a rule with a surplus of that many bytes must keep its oldest event.
+// mustKeep reports whether a replay requires rule's history to keep its oldest event, although the history exceeds its
+// limits by surplus bytes.
 func (x *pins) hold(rule HistoryRule, oldest *cluster.Event, surplus int) bool {
 	if x.count.Load() == 0 || surplus > maxSurplus {
 		return false
@@ -114,7 +122,7 @@ func (x *pins) hold(rule HistoryRule, oldest *cluster.Event, surplus int) bool {
 	return false
 }
 
-// anyRunning reports whether a pin that is not paused meets a condition.
+// anyRunning reports whether condition is true for the pin of any replay that is not paused.
 func (x *pins) anyRunning(condition func(*pin) bool) bool {
 	if x.count.Load() == 0 {
 		return false
@@ -126,7 +134,7 @@ func (x *pins) anyRunning(condition func(*pin) bool) bool {
 
 func (p *pin) fallsBehind() bool { return p.debt > maxDebt }
 
-// awaitChange waits for the next change of a pin, unless all pins are paused.
+// awaitChange blocks until a replay advances, pauses or ends. It returns at once if no replay is running.
 func (x *pins) awaitChange() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -135,7 +143,7 @@ func (x *pins) awaitChange() {
 	}
 }
 
-// oldestIsPinned reports whether a running replay needs the oldest event of a rule.
+// oldestIsPinned reports whether a running replay still has to read the oldest event of any history rule.
 func (h *history) oldestIsPinned() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -144,7 +152,7 @@ func (h *history) oldestIsPinned() bool {
 	})
 }
 
-// trim drops the surplus that no pin holds.
+// trim drops the events that exceed the history's limits and that no replay needs any more.
 func (h *history) trim() {
 	h.mu.Lock()
 	defer h.mu.Unlock()

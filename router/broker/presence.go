@@ -10,33 +10,36 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Other replicas publish the testaments of a session when its replica is paused or cut off. If the session outlasts
-// that, the retained event that it published last on a testament's topic is its true state, and is published again.
+// Other routers publish a session's testaments when the session's router is paused or cut off. If the session survives that,
+// its last retained event on each testament's topic is still its true state, so the router publishes that event again.
 
 const (
-	// earlyRetained is how many retained events of a session name their author although the session has no testament
-	// on their topic: many clients publish their state first.
+	// earlyRetained is the number of a session's retained events that are tagged with their author although the session has
+	// no testament on their topic. Many clients publish their state before they add the testament.
 	earlyRetained = 8
-	// maxStateSize is the size of the largest event that is kept to be published again.
+	// maxStateSize is the size of the largest retained event that is remembered so that RestorePresence can publish it
+	// again.
 	maxStateSize = 8 << 10
 )
 
-// presence has the topics of a session's testaments.
+// presence tracks the topics on which a session has testaments, with the session's last retained event on each.
 type presence struct {
-	// mu is held while an event is published on one of them, so that an older state cannot follow a newer one.
+	// mu is held while an event is published on any of the topics, so that a republished older event cannot follow a newer
+	// event.
 	mu sync.Mutex
-	// topics is changed only by the reading goroutine, which reads it without mu.
+	// topics is changed only by the goroutine that reads the session's connection, so that goroutine may read it without mu.
 	topics []*presenceTopic
 }
 
 type presenceTopic struct {
 	name      string
-	testament uint64         // see testamentHash
-	answer    *access.Answer // that allowed the testament
-	state     *cluster.Event // shared with the store; nil if the session has retained no event
+	testament uint64         // testamentHash of the session's first testament on the topic
+	answer    *access.Answer // the authorizer's decision that allowed the testament, or nil
+	// state is the session's last retained event on the topic, or nil. It is shared with Broker.retained.
+	state *cluster.Event
 }
 
-// presence returns nil before the first testament of the session.
+// presence returns the state of the topics on which the session has testaments, or nil if it has never added a testament.
 func (c *Client) presence() *presence {
 	if t := c.testaments.Load(); t != nil {
 		return &t.presence
@@ -44,7 +47,7 @@ func (c *Client) presence() *presence {
 	return nil
 }
 
-// presenceOn returns the entry of a topic on which the session has a testament, or nil.
+// presenceOn returns the session's presenceTopic for topic, or nil if the session has no testament on that topic.
 func (c *Client) presenceOn(topic string) *presenceTopic {
 	p := c.presence()
 	if p == nil {
@@ -58,7 +61,7 @@ func (c *Client) presenceOn(topic string) *presenceTopic {
 	return nil
 }
 
-// addPresence returns the entry for the topic of a new testament.
+// addPresence returns the presenceTopic for the topic of a new testament, and creates it if necessary.
 func (c *Client) addPresence(testament *cluster.Event, answer *access.Answer) *presenceTopic {
 	if t := c.presenceOn(testament.Topic); t != nil {
 		return t
@@ -75,8 +78,9 @@ func (c *Client) addPresence(testament *cluster.Event, answer *access.Answer) *p
 	return t
 }
 
-// announceTestament publishes that a named instance has added a testament after publishing its state. The other replicas
-// need that to distinguish the instance from others with the same log-in. No subscriber is eligible for the event.
+// announceTestament notifies the other routers that a client with an instance name has added a testament after publishing
+// its retained event. They need the testament's hash to distinguish the instance from others with the same authid. No
+// subscriber is eligible for the event.
 func (c *Client) announceTestament(t *presenceTopic) {
 	by := c.authorOn(t)
 	if by.instance == 0 {
@@ -88,7 +92,7 @@ func (c *Client) announceTestament(t *presenceTopic) {
 	})
 }
 
-// keepPresence removes the topics that none of the testaments has.
+// prunePresence stops tracking the topics that none of the given testaments uses.
 func (c *Client) keepPresence(testaments []testament) {
 	p := c.presence()
 	if p == nil {
@@ -101,7 +105,8 @@ func (c *Client) keepPresence(testaments []testament) {
 	})
 }
 
-// rememberState keeps the retained event of a topic if the session has published it, and reports whether it did.
+// rememberState sets t.state to the topic's last retained event if this session published it and it fits maxStateSize, and
+// otherwise to nil. It reports whether t.state is set.
 func (c *Client) rememberState(t *presenceTopic) bool {
 	store := &c.broker.retained
 	store.mu.RLock()
@@ -114,7 +119,8 @@ func (c *Client) rememberState(t *presenceTopic) bool {
 	return t.state != nil
 }
 
-// publishOwn is Broker.publish for a PUBLISH of the session.
+// publishOwn publishes an event from the session's PUBLISH, after tagging it with its owner and author where needed. It
+// returns a slow local subscriber, or nil.
 func (c *Client) publishOwn(e *cluster.Event, o *options, except *Client) *subscription {
 	if o.retain {
 		c.markOwner(e)
@@ -140,8 +146,8 @@ func (c *Client) publishOwn(e *cluster.Event, o *options, except *Client) *subsc
 	return slow
 }
 
-// RestorePresence publishes again what the session has retained on the topics of its testaments. It reports whether
-// that covers all testaments. It may be called from any goroutine.
+// RestorePresence republishes the session's last retained event on each topic on which it has a testament. It returns false
+// if any such topic has no event to republish. It may be called from any goroutine.
 func (c *Client) RestorePresence() (complete bool) {
 	p := c.presence()
 	if p == nil {

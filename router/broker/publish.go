@@ -34,12 +34,12 @@ func (c *Client) Publish(m *wamp.Message) {
 		return
 	}
 	if refusal != nil {
-		if o.acknowledge { // otherwise there is no answer (WAMP basic profile, "PUBLISH")
+		if o.acknowledge { // without acknowledge, no ERROR is sent (WAMP basic profile, "PUBLISH")
 			s.Refuse(wamp.Publish, m.Request, refusal.URI, refusal.Message)
 		}
 		return
 	}
-	// A composite literal would be built on the stack and then copied.
+	// Assign the fields one by one. A composite literal would be built on the stack and then copied.
 	c.event = cluster.Event{}
 	c.event.Via = s.Via()
 	c.event.Publisher = c.publisher
@@ -70,8 +70,8 @@ func (c *Client) AwaitEvents() {
 	}
 }
 
-// mayPublish returns why a publication is refused, or nil. Where publishers are always disclosed,
-// it sets the option.
+// checkPublish checks the topic and the client's permissions, and returns the error if the publication is refused. It also
+// sets o.disclose if the permissions always disclose the publisher.
 func (c *Client) mayPublish(topic string, o *options, given wamp.Dict) *cluster.Error {
 	if err := c.publishURI(topic); err != nil {
 		return &cluster.Error{URI: wamp.ErrInvalidURI, Message: err.Error()}
@@ -94,10 +94,10 @@ func (c *Client) mayPublish(topic string, o *options, given wamp.Dict) *cluster.
 	return nil
 }
 
-// maxValidTopic is the length of the longest topic that a publisher remembers.
+// maxValidTopic is the maximum length of a topic that is cached per publisher, to skip validating it again.
 const maxValidTopic = 128
 
-// publishURI checks the topic of a publication, unless it is that of the last one.
+// checkTopic validates the topic of a publication. It skips the check if uri is the publisher's last valid topic.
 func (c *Client) publishURI(uri string) error {
 	p := c.publisher
 	if p != nil && uri != "" && string(p.ValidTopic) == uri {
@@ -115,8 +115,8 @@ func (c *Client) publishURI(uri string) error {
 	return nil
 }
 
-// describe adds Details, for subscribers, and Options, for other replicas, to an event. Both are in
-// the buffers of the client.
+// setDetailsAndOptions sets e.Details, which subscribers receive, and e.Options, which other routers receive. Both use the
+// client's buffers, which the next publication overwrites.
 func (c *Client) describe(e *cluster.Event, o *options, given wamp.Dict) {
 	s := c.session
 	trust, trusted := s.TrustLevel()
@@ -168,8 +168,8 @@ func copyOptions(w *wamp.DictWriter, from wamp.Dict, prefixes ...string) {
 	}
 }
 
-// publish delivers an event on this replica and passes it to the cluster. It returns a subscriber here that
-// is slow, if any.
+// publish delivers an event to the local subscribers and passes it to the cluster. It returns a slow local subscriber, or
+// nil.
 func (b *Broker) publish(e *cluster.Event, o *options, except *Client) *subscription {
 	readers := b.storeAndDeliver(e, o, except)
 	if e.Publisher != nil {
@@ -201,7 +201,9 @@ func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) b
 		newest = b.retained.newest(e.Topic)
 	}
 	if o.recorded {
-		if o.remote && e.Stamp == 0 { // its replica lacks the rule; without a stamp it would count as published here
+		// The publisher's router lacks the history rule. Assign a Stamp, or record would treat the event as published
+		// locally.
+		if o.remote && e.Stamp == 0 {
 			e.Stamp = b.clock.after(newest)
 		}
 		b.record(e, newest)

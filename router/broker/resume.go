@@ -18,7 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// clockMargin is how much the clocks of replicas, and the arrivals of one event at them, may differ.
+// clockMargin is the tolerated difference, in microseconds, between the routers' clocks and between the times at which one
+// event arrives at different routers.
 const clockMargin = uint64(time.Second / time.Microsecond)
 
 // overlaps reports whether the rule may store events of a topic or pattern.
@@ -41,7 +42,7 @@ func (r HistoryRule) sharesTopic(match wamp.Match, uri string) bool {
 	return services.Overlap(&stored, &wanted)
 }
 
-// covers reports whether one rule stores all topics of a pattern.
+// covers reports whether a single history rule matches every topic that the given topic or pattern matches.
 func (h *history) covers(match wamp.Match, uri string) bool {
 	return slices.ContainsFunc(h.topics, func(t *topicHistory) bool {
 		r := t.rule
@@ -49,14 +50,16 @@ func (h *history) covers(match wamp.Match, uri string) bool {
 	})
 }
 
-// bounds returns what was dropped from the history of a topic or pattern, and when that history began: 0 if there
-// is none.
+// bounds returns the position up to which events were dropped from the history of a topic or pattern, and the time at which
+// that history began. since is 0 if there is no such history.
 func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position, since uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	applies := HistoryRule.sharesTopic
 	if !slices.ContainsFunc(h.topics, func(t *topicHistory) bool { return t.rule.sharesTopic(match, uri) }) {
-		applies = HistoryRule.overlaps // the readers of such a pattern rely on getting positions and gap notices
+		// Fall back to the looser test. Readers of a pattern that shares no topic with any rule still rely on getting
+		// positions and gap notices.
+		applies = HistoryRule.overlaps
 	}
 	for _, t := range h.topics {
 		if applies(t.rule, match, uri) {
@@ -66,7 +69,8 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position,
 	return dropped, since
 }
 
-// awaitHistory waits while a replica that has just started may still get the events after a position.
+// awaitHistory waits up to holeWait if the local history began just now and after the position from. A router that has just
+// started may still receive the missing events from the other routers.
 func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string, from cursor.Position) {
 	ctx, cancel := context.WithTimeout(ctx, holeWait)
 	defer cancel()
@@ -81,35 +85,39 @@ func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string,
 	}
 }
 
-// page is the next events after a position.
+// page is one batch of history events, which lie between the positions start and end.
 type page struct {
 	gap  bool // events before start may be missing
 	more bool // there are events after end
-	// rewound reports that end has an earlier time than start or an event, since the clock of another replica is ahead.
-	// A page from end could repeat events.
+	// rewound is true if end.Time is earlier than the time of start or of an event, because another router's clock is ahead.
+	// A further page that starts at end could repeat events.
 	rewound    bool
 	start, end cursor.Position
 	events     []*cluster.Event
 }
 
-// pageAfter returns the next admitted events of a topic or pattern. Called with journal.mu held.
+// pageAfter returns the next page of history events of a topic or pattern after the position from. Called with journal.mu
+// held.
 func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) page {
 	j, h := &b.journal, b.history.Load()
 	missing, since := h.bounds(match, uri)
-	if missing = missing.Union(j.lost); from.Issuer != 0 { // an estimate may lie just before the history began
+	// Skip this for an estimated position (Issuer 0), which may lie just before the history began.
+	if missing = missing.Union(j.lost); from.Issuer != 0 {
 		missing = missing.With(0, since)
 	}
 	p := page{gap: !from.Includes(missing), start: from.Union(missing)}
-	// Another replica may have received such an event on the other side of the position.
+	// Events with Origin 0 are ordered by arrival. If another router issued the position, such an event may have arrived
+	// after the position there and before it here.
 	p.gap = p.gap || from.Issuer != j.origin && from.Issuer != 0 && h.arrivedNear(match, uri, from.Time)
 	after := p.start
 	after.Time = from.Time
 	events, examined, more := h.scan(match, uri, after, j.admitted.With(0, math.MaxUint64))
-	// The store drops events without the journal's lock.
+	// Check again, because the Store drops events without holding journal.mu.
 	if dropped, _ := h.bounds(match, uri); !p.start.Includes(dropped) {
 		p.gap, p.start = true, p.start.Union(dropped)
 	}
-	p.start = p.start.With(0, since) // the next page no longer begins at an estimate
+	// The next page no longer starts at an estimated position, so its start must not precede the history.
+	p.start = p.start.With(0, since)
 	p.start.Issuer = j.origin
 	p.events = events
 	p.more = more
@@ -123,7 +131,8 @@ func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) p
 	return p
 }
 
-// readableBy returns a page with only the events that a session may receive, within the limits of one answer.
+// readableBy returns p with only the events that the session may receive, truncated to Limits.HistoryReply and
+// Limits.HistoryReplyBytes.
 func (b *Broker) readableBy(to *session.Session, p page, answer *access.Answer) page {
 	all := p.events
 	p.events = nil
@@ -145,8 +154,8 @@ func (b *Broker) readableBy(to *session.Session, p page, answer *access.Answer) 
 	return p
 }
 
-// HistoryAfter returns the next stored events after a position, and the position after them. An empty position
-// is the present. gap reports whether events may be missing. Of the filter only Answer is used.
+// HistoryAfter returns the next stored events after the encoded position after, and the position that follows them. If after
+// is empty, it returns only the current position. gap is true if events may be missing. Only the field Answer of f is used.
 func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after string, f Filter) (events []*cluster.Event, next string, gap bool, err error) {
 	if _, since := b.history.Load().bounds(match, uri); since == 0 {
 		return nil, "", false, errNoHistory
@@ -172,7 +181,7 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 		b.turns.release()
 		b.movePin(pinned, p.end, 0)
 		p = b.fitToAnswer(to, p)
-		// An answer without events means that the client has caught up.
+		// Skip empty pages, because clients interpret an answer without events as having caught up.
 		if from, gap = p.end, gap || p.gap; len(p.events) > 0 || !p.more {
 			return p.events, from.String(), gap, nil
 		}
@@ -181,7 +190,8 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 
 var errNoHistory = errors.New("the topic has no history: add it to eventHistory of the WampRealm")
 
-// EstimatePosition returns a position near an event that a subscriber got at some time, for one that has no position.
+// EstimatePosition returns an approximate history position for a subscriber that has none, from the publication id and the
+// time of the last event that it received.
 func (b *Broker) EstimatePosition(match wamp.Match, uri string, publication wamp.ID, at time.Time) string {
 	stamp := max(uint64(max(min(at.UnixMicro(), time.Now().UnixMicro()), 0)), clockMargin) - clockMargin
 	b.turns.take()

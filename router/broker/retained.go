@@ -11,22 +11,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// retained holds the events that publishers asked to be retained (WAMP advanced profile, "Event
-// Retention"): for each topic the last event for everyone, and the last later one for each audience.
-// They are on every replica.
+// retained holds the events that publishers asked to be retained (WAMP advanced profile, "Event Retention"). For each topic
+// it keeps the last event for all subscribers and, if newer, the last event for each selection of subscribers (audience).
+// Every router holds a copy.
 //
-// Publishers of such events hold mu while they store and deliver them, and subscribers while they
-// read the stored events and become active. So each subscriber gets an event exactly once.
+// Publishers hold mu while they store and deliver a retained event. Subscribers hold it while they read the stored events
+// and become active. So each subscriber gets an event exactly once.
 type retained struct {
 	mu         sync.RWMutex
 	limits     Limits
-	lost       func(e *cluster.Event, cause string) // called for an event that finds no room
-	byTopic    map[string][]*list.Element           // of *cluster.Event, the oldest first
-	byAudience map[audienceKey]*list.Element        // the events for selected subscribers
-	order      list.List                            // ordered by compareEvents, the oldest first
+	lost       func(e *cluster.Event, cause string) // called for each event that is dropped for lack of room
+	byTopic    map[string][]*list.Element           // maps a topic to its elements of order, the oldest first
+	byAudience map[audienceKey]*list.Element        // indexes the events that are for selected subscribers
+	order      list.List                            // all events (*cluster.Event), sorted by compareEvents
 	owners     owners
 	bytes      int
-	memory     *budget.Budget // the budget of the events
+	memory     *budget.Budget // the budget to which the events are charged
 }
 
 func (r *retained) init(l Limits, lost func(*cluster.Event, string), kept *budget.Budget) {
@@ -39,13 +39,13 @@ func (r *retained) init(l Limits, lost func(*cluster.Event, string), kept *budge
 	r.owners.init(l)
 }
 
-// maxPerTopic is how many events a topic may have when the newer ones are for selected subscribers.
+// maxPerTopic is the maximum number of retained events of one topic. A topic has several if they are for different
+// selections of subscribers.
 const maxPerTopic = 256
 
-// put stores an event, if it is newer than the stored ones of its topic. An event for everyone
-// replaces all earlier ones; one for selected subscribers replaces that with the same audience. The
-// clocks of the replicas differ, so the publisher's replica gives each event a stamp that is newer
-// than all stamps it knows. Called with mu held.
+// put stores e, unless a newer event has already superseded it. An event for all subscribers replaces all earlier events of
+// its topic. An event for selected subscribers replaces the event with the same selection. The routers' clocks differ, so
+// the publisher's router assigns a Stamp greater than those that it stores for the topic. Called with mu held.
 func (r *retained) put(e *cluster.Event) {
 	key, restricted := audienceKeyOf(e)
 	if same := r.byAudience[key]; same != nil {
@@ -91,7 +91,7 @@ func (r *retained) put(e *cluster.Event) {
 	at := r.insert(own)
 	r.byTopic[own.Topic] = slices.Insert(r.byTopic[own.Topic], older, at)
 	if restricted {
-		key.topic = own.Topic // that of e is in its publisher's buffer
+		key.topic = own.Topic // e.Topic points into the publisher's reusable buffer
 		r.byAudience[key] = at
 	}
 	r.owners.add(at)
@@ -101,22 +101,22 @@ func (r *retained) put(e *cluster.Event) {
 	}
 }
 
-// isRestricted reports whether an event is for selected subscribers. The exclusion of its publisher
-// does not count.
+// isRestricted reports whether e is for selected subscribers. An event that excludes only its publisher through exclude_me
+// is not restricted.
 func isRestricted(e *cluster.Event) bool {
 	o, _ := parseForwarded(e.Options)
 	return o.audience != nil
 }
 
-// forgetOldest drops the oldest event of the realm, of an owner (owners.go) or among the testaments
-// (retainedtestaments.go). There must be one. Called with mu held.
+// dropOldest drops one retained event: the oldest of the realm, of the client that stores most (owners.go), or of the
+// testaments (retainedtestaments.go). r must not be empty. Called with mu held.
 func (r *retained) forgetOldest(cause string) {
 	at := r.owners.dispensable(&r.order)
 	r.lost(eventAt(at), cause)
 	r.drop(at)
 }
 
-// oldest returns the stamp of the oldest event, or false when there is none. Called with mu held.
+// oldest returns the timestamp of the oldest retained event, or false if there is none. Called with mu held.
 func (r *retained) oldest() (stamp uint64, ok bool) {
 	if at := r.order.Front(); at != nil {
 		return at.Value.(*cluster.Event).Stamp, true
@@ -124,7 +124,7 @@ func (r *retained) oldest() (stamp uint64, ok bool) {
 	return 0, false
 }
 
-// insert inserts an event in order, which is at the end or close to it.
+// insert inserts e into the sorted list r.order. It searches from the back, where new events usually belong.
 func (r *retained) insert(e *cluster.Event) *list.Element {
 	for at := r.order.Back(); at != nil; at = at.Prev() {
 		if compareEvents(at.Value.(*cluster.Event), e) < 0 {
@@ -134,9 +134,9 @@ func (r *retained) insert(e *cluster.Event) *list.Element {
 	return r.order.PushFront(e)
 }
 
-// drop drops events of one topic.
+// drop removes the given retained events from r.order and all indexes, and releases their memory.
 func (r *retained) drop(all ...*list.Element) {
-	for _, at := range slices.Clone(all) { // it may be the list that changes
+	for _, at := range slices.Clone(all) { // all may alias the r.byTopic slice that this loop modifies
 		r.owners.remove(at)
 		e := r.order.Remove(at).(*cluster.Event)
 		if key, restricted := audienceKeyOf(e); restricted {
@@ -151,7 +151,7 @@ func (r *retained) drop(all ...*list.Element) {
 	}
 }
 
-// newest returns the stamp of the last event that is stored for a topic. Called with mu held.
+// newest returns the timestamp of the last retained event of topic, or 0. Called with mu held.
 func (r *retained) newest(topic string) uint64 {
 	if last := r.last(topic); last != nil {
 		return last.Stamp
@@ -167,7 +167,7 @@ func (r *retained) last(topic string) *cluster.Event {
 	return nil
 }
 
-// stampOf returns the stamp of an event if it is stored. Called with mu held.
+// stampOf returns the timestamp of the retained event with e's topic and publication id, or 0. Called with mu held.
 func (r *retained) stampOf(e *cluster.Event) uint64 {
 	for _, at := range r.byTopic[e.Topic] {
 		if known := at.Value.(*cluster.Event); known.Publication == e.Publication {
@@ -177,9 +177,9 @@ func (r *retained) stampOf(e *cluster.Event) uint64 {
 	return 0
 }
 
-// matching returns the stored events of a topic or, for a pattern, the newest ones up to a limit, in their order. It
-// compares at most Limits.Retained topics. It checks neither permissions nor audiences, since publishers wait for it.
-// Called with mu held.
+// matching returns the retained events of a topic, or the newest limit events that match a pattern, the oldest first. It
+// examines at most Limits.Retained events. It checks neither permissions nor audiences, because publishers are blocked
+// meanwhile. Called with mu held.
 func (r *retained) matching(match wamp.Match, uri string, limit int) (found []*cluster.Event) {
 	if match == wamp.Exact {
 		for _, at := range r.byTopic[uri] {

@@ -8,27 +8,30 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// SUBSCRIBED, the retained events and the early events are written under subscription.mu, so that no later message of
-// a publisher overtakes its events. They are selected and converted before, while deliveries only add to the early events.
+// SUBSCRIBED, the retained events and the events queued before SUBSCRIBED are written under subscription.mu, so that no
+// later message of a publisher overtakes its events. The events are selected and converted beforehand without that lock,
+// while new events are only added to the queue.
 
-// maxPreparedBytes bounds the converted events of one answer. They are written in one burst, which must not fill a
-// connection with the default limit: the remaining retained events would be dropped.
+// maxPreparedBytes limits the size of the events that are converted in advance for one SUBSCRIBE. They are written in one
+// burst, which must not fill a send buffer of the default size, or the remaining retained events would be dropped.
 const maxPreparedBytes = 768 << 10
 
-// preparedAnswer is the work for an answer that was done without a lock. The zero value has none.
+// preparedAnswer holds the events to send after SUBSCRIBED, selected and converted in advance without a lock. The zero value
+// means that nothing was prepared.
 type preparedAnswer struct {
-	// latest has the result of Broker.latest for the first requests of subscription.waiting.
+	// latest[i] holds the retained events to send for subscription.waiting[i]. Requests that were added later have no entry.
 	latest [][]*cluster.Event
-	// converted has copies of events, with the payload in the subscriber's serialization.
+	// converted maps an event to a copy whose payload is in the subscriber's serialization.
 	converted map[*cluster.Event]*cluster.Event
 }
 
-// convertedOr returns the converted copy of an event, or else the event.
+// convertedOr returns the copy of e in the subscriber's serialization, or e itself if no copy was prepared.
 func (p preparedAnswer) convertedOr(e *cluster.Event) *cluster.Event {
 	return cmp.Or(p.converted[e], e)
 }
 
-// answerWithRetained is the first answer of a subscription that has asked for retained events. It may wait for a turn.
+// answerWithRetained sends the first SUBSCRIBED of s, followed by the retained events that s asked for. If those are large,
+// it waits for a permit from b.readPermits.
 func (b *Broker) answerWithRetained(s *subscription) {
 	s.mu.Lock()
 	light := !slices.ContainsFunc(s.waiting, func(r request) bool { return !areLight(r.events) })
@@ -39,11 +42,11 @@ func (b *Broker) answerWithRetained(s *subscription) {
 	}
 	b.turns.take()
 	defer b.turns.release()
-	defer s.client.session.AwaitDeferred() // the turn also covers the compression
+	defer s.client.session.AwaitDeferred() // keep the permit until the session has compressed the events
 	prepared := b.prepareAnswer(s)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.ready { // see answerIfOverdue
+	if !s.ready { // answerIfOverdue may have sent SUBSCRIBED meanwhile
 		b.answerLocked(nil, s, prepared)
 	}
 }
@@ -65,7 +68,7 @@ func (b *Broker) prepareAnswer(s *subscription) preparedAnswer {
 		}
 		payload, err := to.Convert(e.Payload)
 		if err != nil {
-			continue // the attempt to send it reports the error
+			continue // the later attempt to send the event reports the error
 		}
 		bytes += payload.Size()
 		if bytes > maxPreparedBytes && len(prepared.converted) > 0 {
@@ -78,8 +81,8 @@ func (b *Broker) prepareAnswer(s *subscription) preparedAnswer {
 	return prepared
 }
 
-// latest returns the last retained event of each topic that the subscriber may receive, up to Limits.RetainedReply of
-// the newest ones.
+// selectRetained returns, for each topic in r.events, the last retained event that the subscriber may receive. The result is
+// limited to the newest Limits.RetainedReply events.
 func (b *Broker) latest(s *subscription, r request) (found []*cluster.Event) {
 	to := s.client.session
 	topics := make(map[string]bool, min(len(r.events), b.limits.RetainedReply))
@@ -101,11 +104,12 @@ func (b *Broker) latest(s *subscription, r request) (found []*cluster.Event) {
 	return found
 }
 
-// replay sends the result of latest to a new subscriber, until the connection is full. Called with s.mu held.
+// sendRetained sends retained events to a new subscriber. Once its send buffer is full, the remaining events are dropped.
+// Called with s.mu held.
 func (b *Broker) replay(s *subscription, events []*cluster.Event, prepared preparedAnswer) {
 	early := publicationsOf(s.early.events)
 	events = slices.DeleteFunc(events, func(e *cluster.Event) bool {
-		return early[e.Publication] // writeEarly sends it
+		return early[e.Publication] // the event is also in s.early, so writeEarly sends it
 	})
 	for i, e := range events {
 		if s.client.session.ClientIsSlow() {
@@ -122,7 +126,8 @@ func (b *Broker) replay(s *subscription, events []*cluster.Event, prepared prepa
 	}
 }
 
-// writeRetained sends a retained event. That of a prepared answer is compressed later, without s.mu. Called with s.mu held.
+// writeRetained sends one retained event. If the answer was prepared in advance, the session compresses the event later,
+// without s.mu. Called with s.mu held.
 func (s *subscription) writeRetained(e *cluster.Event, prepared preparedAnswer) error {
 	if prepared.latest == nil {
 		return s.write(e, markRetained)

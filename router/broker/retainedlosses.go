@@ -7,7 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// lossLineEvery is the least time between two log lines about one kind of loss. A full realm loses an event at each new topic.
+// lossLogInterval is the minimum time between two log lines about the same kind of dropped retained event. A full realm
+// drops an event for each new topic, which would flood the log.
 const lossLineEvery = time.Minute
 
 // The causes for which a retained event is lost.
@@ -18,8 +19,8 @@ const (
 	eventTooLarge = "the event is too large to store"
 )
 
-// retainedLosses has what a realm has lost. Testaments count apart, so that their steady loss hides no loss of other
-// state. retained.mu guards it.
+// retainedLosses counts the retained events that a realm has dropped for lack of room. Testaments are counted separately, so
+// that their routine loss does not hide the loss of other events. retained.mu guards it.
 type retainedLosses struct{ testaments, others lossRecord }
 
 type lossRecord struct {
@@ -45,7 +46,7 @@ func (b *Broker) noteLoss(e *cluster.Event, cause string) {
 	}
 }
 
-// RetainedLosses returns what this replica has dropped of the retained events for lack of room.
+// RetainedLosses returns statistics on the retained events that this router has dropped for lack of room.
 func (b *Broker) RetainedLosses() []contract.RetainedLoss {
 	b.retained.mu.RLock()
 	defer b.retained.mu.RUnlock()

@@ -7,15 +7,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A retained event cannot be deleted, so the testaments of clients that never return fill a realm over time. While they
-// are more than half of its retained events, the oldest testament is therefore dropped before any other state. An owner
-// (owners.go) could use that to displace the testaments of the others, so one that stores far more still loses first.
+// A retained event cannot be deleted, so the testaments of clients that never return fill a realm over time. While
+// testaments are more than half of the retained events, the oldest testament is therefore dropped first. A client or tenant
+// (owners.go) could use that to displace the testaments of others, so an owner that stores far more than they do still loses
+// its own events first.
 
 const (
-	// testamentOption marks a retained testament between replicas. Older routers ignore it, and pass it on.
+	// testamentOption is the option key with which routers mark a retained event as a testament. Older routers ignore it,
+	// but forward it.
 	testamentOption = "testament"
-	// An owner stores far more than another if it has more than farMoreFactor times the other's weight, and more than
-	// one of modestShares parts of the realm's limit. The latter protects a device that retains a few topics.
+	// An owner of retained events stores far more than another if it has more than farMoreFactor times the other's weight,
+	// and more than 1/toleratedWeightDivisor of the realm's limit. The second condition protects a device that retains a few
+	// topics.
 	farMoreFactor = 2
 	modestShares  = 100
 )
@@ -25,8 +28,8 @@ func markTestament(e *cluster.Event) {
 	e.Options = extend(e.Options, e.Options.Format, nil, func(w *wamp.DictWriter) { w.Bool(testamentOption, true) })
 }
 
-// isTestament reports whether a retained event is a testament. Those of routers before 0.9.0 have no mark, and outlast
-// an upgrade. Their author identifies them, unless the client said GOODBYE.
+// isTestament reports whether a retained event is a testament. Testaments from routers before 0.9.0 lack testamentOption,
+// and survive an upgrade. They are recognized by their author option, unless the client left with GOODBYE.
 func isTestament(e *cluster.Event) bool {
 	if marked, _ := e.Options.Bool(testamentOption); marked {
 		return true
@@ -35,7 +38,8 @@ func isTestament(e *cluster.Event) bool {
 	return named && by.late && by.testament == testamentHash(e)^by.client<<1
 }
 
-// testamentPlace has the elements of a testament in owners.testaments and, if it has an owner, in owner.testaments.
+// testamentEntry holds a retained testament's list elements in owners.testaments and, if it has an owner, in
+// owner.testaments.
 type testamentPlace struct {
 	inRealm *list.Element
 	owner   *owner
@@ -54,7 +58,7 @@ func (all *owners) addTestament(at *list.Element, o *owner) {
 	all.testamentPlaces[at] = p
 }
 
-// removeTestament undoes addTestament.
+// removeTestament removes an element of retained.order from the lists of testaments, if it is a testament.
 func (all *owners) removeTestament(at *list.Element) {
 	p, found := all.testamentPlaces[at]
 	if !found {
@@ -67,13 +71,14 @@ func (all *owners) removeTestament(at *list.Element) {
 	}
 }
 
-// dispensableAmongTestaments returns the event to drop while most retained events are testaments.
+// nextToDropAmongTestaments returns the event to drop while most retained events are testaments. That is the oldest
+// testament, unless another owner stores far more than that testament's owner.
 func (all *owners) dispensableAmongTestaments() *list.Element {
 	oldest := firstOf(&all.testaments)
 	if len(all.byHash) == 0 {
 		return oldest
 	}
-	tolerated := all.unowned // of all publishers without an owner together, as in dispensable
+	tolerated := all.unowned // for a testament without an owner, compare with all unowned events together
 	if o := all.testamentPlaces[oldest].owner; o != nil {
 		tolerated = farMoreFactor * o.weight
 	}
@@ -81,7 +86,8 @@ func (all *owners) dispensableAmongTestaments() *list.Element {
 	switch {
 	case heaviest.weight <= max(tolerated, all.modest):
 		return oldest
-	case 2*heaviest.testaments.Len() > heaviest.events.Len(): // a tenant, whose departed users must not displace its state
+	// An owner with mostly testaments is a tenant. Its departed users' testaments must not displace its other events.
+	case 2*heaviest.testaments.Len() > heaviest.events.Len():
 		return firstOf(&heaviest.testaments)
 	}
 	return heaviest.oldest()

@@ -16,7 +16,7 @@ const (
 	TooLarge Reason = iota
 	// Unrepresentable: the subscriber's serialization cannot encode the payload.
 	Unrepresentable
-	// Passthru is no longer used; the metric still has it.
+	// Passthru is never counted. It remains so that the metric keeps this label value.
 	Passthru
 	// Lost: the connection was lost, or was dropped because the client did not read.
 	Lost
@@ -31,16 +31,16 @@ var reasonNames = [reasons]string{"too_large", "unrepresentable", "passthru", "l
 
 func (r Reason) String() string { return reasonNames[r] }
 
-// Stats are the totals of a broker, and what it stores.
+// Stats holds a broker's counters, and the number and size of its stored events.
 type Stats struct {
 	Topics        int               // topics and patterns with a subscriber on this replica
 	Delivered     uint64            // events written to subscribers on this replica
-	Dropped       map[string]uint64 // by reason
-	Refused       uint64            // subscriptions refused by the limit of their session
+	Dropped       map[string]uint64 // maps a Reason's name to the number of dropped events
+	Refused       uint64            // subscriptions refused because of the per-session limit
 	RefusedFull   uint64            // subscriptions and testaments for which Limits.Lasting had no room
-	Retained      int               // events
+	Retained      int               // number of retained events
 	RetainedBytes int
-	History       int // events
+	History       int // number of events in the history
 	HistoryBytes  int
 }
 
@@ -51,7 +51,7 @@ type counts struct {
 	dropped   [reasons]atomic.Uint64
 }
 
-// Stats returns the totals for metrics. It is not cheap.
+// Stats returns the broker's current statistics, for metrics. It is expensive, because it iterates over all topics.
 func (b *Broker) Stats() Stats {
 	s := Stats{Topics: b.Topics(), Delivered: b.counts.delivered.Load(), Refused: b.counts.refused.Load(), Dropped: map[string]uint64{}}
 	s.RefusedFull = b.counts.full.Load()
@@ -65,7 +65,7 @@ func (b *Broker) Stats() Stats {
 
 func (c *counts) drop(r Reason) { c.dropped[r].Add(1) }
 
-// reasonOf returns why an event could not be sent.
+// reasonOf maps an error from sending an event to the Reason under which the drop is counted.
 func reasonOf(err error) Reason {
 	switch {
 	case errors.Is(err, transport.ErrTooLarge):

@@ -9,17 +9,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
-// storeShare is the part of the router's memory for stored events: a quarter.
+// storeShare is the divisor that limits stored events to a quarter of a router's or realm's memory budget.
 const storeShare = 4
 
-// Store bounds the events that all realms of a router store, retained ones and history, by a part
-// of the router's memory. The oldest events are dropped first. So they cannot use up the memory for
-// clients, and one realm cannot keep others from storing events.
+// Store limits the retained events and histories of all realms of a router to a share of the router's memory. The realm that
+// stores most loses its oldest events first. So stored events cannot use up the memory for clients, and one realm cannot
+// keep others from storing events.
 type Store struct {
 	router *budget.Budget
-	bytes  *budget.Budget // a part of router, of all realms
+	bytes  *budget.Budget // the stored events of all realms; a child budget of router
 
-	mu     sync.Mutex // held to make room
+	mu     sync.Mutex // guards realms, and is held while makeRoom drops events
 	realms []*Broker
 }
 
@@ -28,7 +28,7 @@ func NewStore(router *budget.Budget) *Store {
 	return &Store{router: router, bytes: budget.New(0, router)}
 }
 
-// join adds a realm, and returns the budget for its events.
+// join registers a realm's broker with the store, and returns the memory budget for its stored events.
 func (s *Store) join(b *Broker) *budget.Budget {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -36,7 +36,8 @@ func (s *Store) join(b *Broker) *budget.Budget {
 	return budget.NewCapped(s.bytes, b.limits.Cap)
 }
 
-// full reports whether the stored events exceed their part of the memory.
+// full reports whether the stored events exceed their share of the router's memory budget, or the router exceeds its whole
+// budget.
 func (s *Store) full() bool {
 	limit := s.router.Limit()
 	return limit > 0 && (s.bytes.Used() > limit/storeShare || s.router.Used() > limit)
@@ -52,8 +53,8 @@ func (l *Limits) storable(e *cluster.Event) bool {
 	return !exceeds(l.Store.router) && !exceeds(l.Cap)
 }
 
-// makeRoom brings the stored events back within their limits after one was added. It waits for replays that leave no
-// room (pins.go), so the caller must hold no lock that they need.
+// makeRoom drops stored events until they are within their memory limits again. It may wait for history replays that fall
+// behind or still need those events (pins.go), so the caller must hold no lock that a replay needs.
 func (b *Broker) makeRoom(via *backlog.Via) {
 	for b.pins.anyRunning((*pin).fallsBehind) || !b.limits.Store.makeRoom(b) {
 		via.BeforeWait()
@@ -61,9 +62,9 @@ func (b *Broker) makeRoom(via *backlog.Via) {
 	}
 }
 
-// makeRoom drops events of the realm that stores most, until the others fit, and first those beyond the cap
-// of the realm that has just stored one. It is called without any lock. It reports false if it has stopped at an event
-// that a replay of that realm needs.
+// makeRoom drops events after the broker stored has added one. It first enforces the memory cap of that broker's realm, and
+// then drops events of the largest realm until the store is no longer full. It returns false if it stopped at an event that
+// a replay in stored's realm still needs. The caller must hold no lock.
 func (s *Store) makeRoom(stored *Broker) bool {
 	for most := stored.limits.Cap.Limit() / storeShare; most > 0 && stored.memory.Used() > most; {
 		if stored.history.Load().oldestIsPinned() {
@@ -72,7 +73,7 @@ func (s *Store) makeRoom(stored *Broker) bool {
 		before := stored.memory.Used()
 		stored.forgetOldest()
 		if stored.memory.Used() == before {
-			break // others store as fast, and make room themselves
+			break // other goroutines are adding events just as fast, and call makeRoom themselves
 		}
 	}
 	if !s.full() {
@@ -88,7 +89,7 @@ func (s *Store) makeRoom(stored *Broker) bool {
 			}
 		}
 		if most == nil {
-			return true // other data uses the memory
+			return true // no events are left to drop, so other data uses the memory
 		}
 		if most == stored && stored.history.Load().oldestIsPinned() {
 			return false
@@ -98,7 +99,7 @@ func (s *Store) makeRoom(stored *Broker) bool {
 	return true
 }
 
-// forgetOldest drops the event that has been stored for longest.
+// dropOldest drops one event, from the history or from the retained events, whichever holds the older event.
 func (b *Broker) forgetOldest() {
 	b.retained.mu.Lock()
 	defer b.retained.mu.Unlock()
@@ -127,7 +128,7 @@ func (b *Broker) Close() {
 	s.realms = slices.DeleteFunc(s.realms, func(other *Broker) bool { return other == b })
 }
 
-// served reports whether the realm exists. Without it nothing is stored.
+// realmExists reports whether the realm is still configured. A removed realm stores no events.
 func (b *Broker) served() bool { return b.access == nil || b.access.Load() != nil }
 
 // HasHistory reports whether a topic has a history.

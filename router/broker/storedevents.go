@@ -9,10 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// eventOverhead is about what a stored event takes besides its content.
+// eventOverhead is the approximate memory, in bytes, that a stored event uses besides its content.
 const eventOverhead = 400
 
-// cloneEvent copies an event, so that it outlives the call that brought it.
+// cloneEvent returns a deep copy of e that stays valid after the sender reuses its buffers.
 func cloneEvent(e *cluster.Event) *cluster.Event {
 	own := *e
 	own.Via = nil
@@ -27,8 +27,8 @@ func eventSize(e *cluster.Event) int {
 	return eventOverhead + len(e.Topic) + len(e.Details.Raw) + len(e.Options.Raw) + e.Payload.Size()
 }
 
-// compareEvents orders events by their publication. Events that two replicas published in the same
-// microsecond have the same order on every replica.
+// compareEvents orders events by timestamp, and then by publication id. So events that two routers published in the same
+// microsecond have the same order on every router.
 func compareEvents(a, b *cluster.Event) int {
 	switch {
 	case a.Stamp != b.Stamp:
@@ -44,7 +44,7 @@ func compareEvents(a, b *cluster.Event) int {
 	return 0
 }
 
-// Kept yields every event that this replica stores, for a replica that has just started.
+// Kept yields all retained events and history events of this router, for transfer to a router that has just started.
 func (b *Broker) Kept(yield func(e *cluster.Event) bool) {
 	for _, e := range b.retained.all() {
 		if !yield(e) {
@@ -58,7 +58,8 @@ func (b *Broker) Kept(yield func(e *cluster.Event) bool) {
 	}
 }
 
-// withoutRetain returns an event of the history that its receiver does not retain, since it may have been replaced.
+// withoutRetain returns the history event e without the option retain. The receiving router must not retain it, because a
+// newer event may have replaced it.
 func withoutRetain(e *cluster.Event) *cluster.Event {
 	if retain, _ := e.Options.Bool("retain"); !retain {
 		return e
@@ -74,8 +75,8 @@ func withoutRetain(e *cluster.Event) *cluster.Event {
 	return &past
 }
 
-// Keep stores an event of another replica, unless this one has it or a newer one. It is delivered
-// only to followers.
+// Keep stores an event from another router's Kept, unless this router already stores that event or its replacement. The
+// event is delivered only to subscribers that follow the history.
 func (b *Broker) Keep(e *cluster.Event) {
 	if e.Topic == summaryTopic {
 		b.applySummary(e.Options)
@@ -100,13 +101,14 @@ func (b *Broker) Keep(e *cluster.Event) {
 	}
 }
 
-// clock returns stamps: microseconds since 1970, each larger than the one before.
+// clock issues strictly increasing timestamps (stamps), in Unix microseconds.
 type clock struct{ last atomic.Uint64 }
 
-// next returns a stamp that is larger than the last one.
+// next returns a timestamp that is greater than all that c has issued.
 func (c *clock) next() uint64 { return c.after(0) }
 
-// after returns a stamp that is larger than the last one and than a stamp of another replica.
+// after returns a timestamp that is greater than all that c has issued, and greater than stamp, which may come from another
+// router.
 func (c *clock) after(stamp uint64) uint64 {
 	for {
 		now, last := uint64(time.Now().UnixMicro()), c.last.Load()

@@ -23,48 +23,50 @@ import (
 // subscription is the subscription of a session to a topic or a pattern.
 type subscription struct {
 	client *Client
-	// id is what the client knows: publicID, unless the session has ids of its own.
+	// id is the subscription id that the client receives. It equals the cluster-wide publicID, unless the session uses
+	// session-specific ids.
 	id, publicID wamp.ID
 
 	// mu is held while anything is sent for the subscription, so that no event precedes SUBSCRIBED
 	// or follows UNSUBSCRIBED.
 	mu sync.Mutex
-	// beginning is set while the reading goroutine is in Realm.Subscribe, or has the SUBSCRIBE
-	// still to handle. That goroutine alone clears it, and then answers if the subscription was
-	// confirmed meanwhile.
+	// beginning is true while the goroutine that reads the connection is in Realm.Subscribe, or has not yet handled a
+	// SUBSCRIBE that was read ahead. confirmed is true once all routers forward the events. Only that goroutine clears
+	// beginning, and it then sends SUBSCRIBED if confirmed is already set.
 	beginning, confirmed bool
-	ready                bool        // SUBSCRIBED was sent, since every replica forwards events
+	ready                bool        // true once SUBSCRIBED was sent
 	ended                bool        // UNSUBSCRIBED was sent, or the session has ended
-	rules                *auth.Realm // the rules by which permitted was last true
+	rules                *auth.Realm // the realm's rules at the last successful permission check
 	throttle             session.Throttle
 	allowance            fanout.Allowance
-	follower             *follower // nil unless it gets positions
+	follower             *follower // nil unless the subscriber receives history positions
 
 	// A usual delivery reads only the fields above, which fit into one cache line.
-	waiting []request // to be answered when ready
+	waiting []request // SUBSCRIBE requests that have no SUBSCRIBED yet
 	early   earlyEvents
 
 	uri   string
 	match wamp.Match
 
-	answer   atomic.Pointer[access.Answer] // of the authorizer; nil where permissions decided
+	answer   atomic.Pointer[access.Answer] // the authorizer's decision; nil if static permissions decided
 	revoking atomic.Bool
 
-	topic *topic // where it is listed; guarded by Broker.mu
+	topic *topic // the topic that lists this subscription; guarded by Broker.mu
 }
 
-// subscriptionSize is what a subscription takes in the broker, besides its URI.
+// subscriptionSize is the approximate memory, in bytes, that a subscription uses in the broker besides its URI.
 const subscriptionSize = 300
 
-// request is a SUBSCRIBE without an answer.
+// request is a SUBSCRIBE that has not been answered yet.
 type request struct {
 	id       wamp.ID
-	retained bool             // with retained events,
-	events   []*cluster.Event // these
+	retained bool             // true if the option get_retained is set
+	events   []*cluster.Event // the retained events that matched when the request was added
 	answer   *access.Answer
-	follow   bool // see subscribeOptions
+	follow   bool // true if the client wants a history position with each event
 	after    *cursor.Position
-	// inHistory reports whether the history covers a retained event. It is nil unless the request resumes.
+	// inHistory reports whether a retained event can be skipped because the subscriber gets it through the history. It is
+	// nil unless the request resumes from a position.
 	inHistory func(*cluster.Event) bool
 }
 
@@ -100,8 +102,8 @@ func (c *Client) Subscribe(m *wamp.Message) {
 	}
 }
 
-// subscribe adds a subscription; a session has one for each topic and pattern. It returns an error
-// when the session may not have another one.
+// subscribe adds the request r to the session's subscription to a topic or pattern, and creates that subscription if
+// necessary. It returns an error if a limit forbids another subscription.
 func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -134,8 +136,8 @@ func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
 	return nil
 }
 
-// begin adds a subscription, for a SUBSCRIBE or, when r is nil, for one that was read ahead. Called
-// with c.mu held.
+// begin creates a subscription and announces it to the cluster. r is nil if the SUBSCRIBE has only been read ahead, and is
+// handled later. Called with c.mu held.
 func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription, error) {
 	limits := &c.broker.limits
 	if len(c.subscriptions) >= limits.Subscriptions {
@@ -170,11 +172,11 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 	return s, nil
 }
 
-// addRequest adds a SUBSCRIBE to those that wait for an answer. From then on events are delivered
-// to the subscription, or kept until it is answered. Events that are retained by then are part of
-// the answer.
+// addRequest appends r to the SUBSCRIBE requests of s that wait for an answer. From then on, events are delivered to s, or
+// queued until SUBSCRIBED. Events that were retained earlier are sent with the answer, if r asks for them.
 func (b *Broker) addRequest(s *subscription, r request) {
-	// A repeated SUBSCRIBE has no time for a longer search: live events would overtake its retained ones.
+	// A repeated SUBSCRIBE also gets only the short search. During the long search below, live events would overtake its
+	// retained events.
 	if !r.retained || s.match == wamp.Exact || !s.beginning {
 		b.activate(s, &r, b.limits.RetainedReply)
 		return
@@ -186,15 +188,16 @@ func (b *Broker) addRequest(s *subscription, r request) {
 		selected := b.latest(s, r)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.waiting[0].events = selected // a subscription that is beginning has no other request
+		s.waiting[0].events = selected // while s.beginning is set, r is the only waiting request
 	}
 }
 
-// activate is the part of addRequest that publishers wait for. maxRetained limits the retained events of a pattern.
+// activate collects the retained events for r, queues r, and makes s visible to publishers. It holds locks that publishers
+// need. maxRetained limits the number of retained events collected for a pattern.
 func (b *Broker) activate(s *subscription, r *request, maxRetained int) {
-	// With this lock, an event is either retained when the subscription begins, or new.
+	// Holding retained.mu ensures that each event is either found as retained or delivered live afterwards.
 	if !b.retained.mu.TryRLock() {
-		s.client.session.Via().BeforeWait() // a retained event may be on its way to thousands of subscribers
+		s.client.session.Via().BeforeWait() // the lock's holder may be delivering to thousands of subscribers
 		b.retained.mu.RLock()
 	}
 	defer b.retained.mu.RUnlock()
@@ -217,15 +220,16 @@ func (b *Broker) activate(s *subscription, r *request, maxRetained int) {
 	}
 }
 
-// answer sends SUBSCRIBED for all waiting requests, when every replica forwards the events. The
-// lock of the subscription keeps events behind the answer.
+// answer sends SUBSCRIBED for all waiting requests of s. Call it once every router forwards the subscription's events. It
+// holds s.mu, so that no event overtakes SUBSCRIBED.
 func (b *Broker) answer(via *backlog.Via, s *subscription) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	b.answerLocked(via, s, preparedAnswer{})
 }
 
-// answerLocked is answer with s.mu held. It does the work that is not prepared.
+// answerLocked sends SUBSCRIBED and the retained events for each waiting request, and then the queued events. It selects and
+// converts any events that prepared lacks. Called with s.mu held.
 func (b *Broker) answerLocked(via *backlog.Via, s *subscription, prepared preparedAnswer) {
 	if s.ended {
 		return
@@ -246,7 +250,7 @@ func (b *Broker) answerLocked(via *backlog.Via, s *subscription, prepared prepar
 		b.writeEarly(s, answered, prepared)
 		s.sendFirstPosition()
 		s.client.session.EndChange()
-		if s.revoking.Load() { // Revoke has no effect before SUBSCRIBED
+		if s.revoking.Load() { // retry the revocation, because Revoke has no effect before SUBSCRIBED
 			go s.client.RecheckGrant(s.request())
 		}
 	}
@@ -286,7 +290,8 @@ func (c *Client) Revoke(subscription wamp.ID, reason string) bool {
 	return true
 }
 
-// unsubscribe ends a subscription. One without SUBSCRIBED ends only when always is set.
+// unsubscribe ends the subscription id, and reports whether it did. A subscription that has no SUBSCRIBED yet is ended only
+// if force is true.
 func (c *Client) unsubscribe(id wamp.ID, always bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -301,8 +306,8 @@ func (c *Client) unsubscribe(id wamp.ID, always bool) bool {
 	return true
 }
 
-// end stops the delivery of events: when it returns true, no further event is sent. A subscription
-// without SUBSCRIBED ends only when always is set.
+// end stops the delivery of events to s: after it returns true, no further event is sent. A subscription that has no
+// SUBSCRIBED yet is ended only if force is true.
 func (b *Broker) end(s *subscription, always bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -320,16 +325,16 @@ func (b *Broker) end(s *subscription, always bool) bool {
 	return true
 }
 
-// PrepareSubscribe begins the subscription of a SUBSCRIBE that was read ahead. Subscribe gets the
-// message when earlier messages of the session have been handled, and refuses what cannot begin
-// here.
+// PrepareSubscribe starts the subscription for a SUBSCRIBE that was read ahead. Subscribe receives the same message after
+// the session's earlier messages have been handled. PrepareSubscribe ignores invalid or unauthorized requests, which
+// Subscribe then refuses.
 func (c *Client) PrepareSubscribe(m *wamp.Message) {
 	o, err := parseSubscribe(m.Dict)
 	if err != nil || c.session.CheckURI(m.URI, o.match) != nil {
 		return
 	}
 	if o.retained && o.match != wamp.Exact {
-		return // its early events could overflow while addRequest waits for a turn
+		return // the queue of events before SUBSCRIBED could overflow while addRequest waits for a permit
 	}
 	d := access.Decide(c.session.Role(), access.Request{Action: auth.Subscribe, Match: o.match, URI: m.URI}, nil)
 	if d.Ask != nil || !d.Allows(auth.Subscribe) {
@@ -342,7 +347,7 @@ func (c *Client) PrepareSubscribe(m *wamp.Message) {
 	}
 }
 
-// cancelPrepared ends a subscription that was prepared and is then refused.
+// cancelPrepared ends a subscription that PrepareSubscribe has started, if its SUBSCRIBE is then refused.
 func (c *Client) cancelPrepared(match wamp.Match, uri string) {
 	s := c.subscriptionTo(match, uri)
 	if s != nil && s.beginning {
@@ -350,16 +355,17 @@ func (c *Client) cancelPrepared(match wamp.Match, uri string) {
 	}
 }
 
-// lateAnswers are the subscriptions of a session that are answered with retained events and were
-// confirmed after the reading goroutine had continued. A separate goroutine of the session answers
-// them one by one, because the goroutine that confirms subscriptions must not block.
+// lateAnswers queues a session's subscriptions that asked for retained events, and that the cluster confirmed only after
+// Subscribe had returned. A separate goroutine answers them one by one, because the goroutine that confirms subscriptions
+// must not block.
 type lateAnswers struct {
 	mu      sync.Mutex
 	waiting []*subscription
 	running bool
 }
 
-// confirmed is called when every replica forwards the events of a subscription. It does not block.
+// onConfirmed is called when every router forwards the events of s, and arranges for SUBSCRIBED to be sent. It does not
+// block.
 func (c *Client) confirmed(s *subscription) {
 	s.mu.Lock()
 	s.confirmed = true
@@ -367,7 +373,7 @@ func (c *Client) confirmed(s *subscription) {
 	retained := slices.ContainsFunc(s.waiting, func(r request) bool { return r.retained })
 	s.mu.Unlock()
 	switch {
-	case !mine: // the reading goroutine answers
+	case !mine: // Client.subscribe will send SUBSCRIBED on the connection's goroutine
 	case retained:
 		c.answerLate(s)
 	default:
@@ -375,12 +381,13 @@ func (c *Client) confirmed(s *subscription) {
 	}
 }
 
-// answerWriter is a Realm that writes the answers to several requests of a session together.
+// answerWriter is implemented by a Realm that batches the answers to several requests of a session into one write.
 type answerWriter interface{ AnswerVia() *backlog.Via }
 
 var _ answerWriter = (*cluster.Realm)(nil)
 
-// answerVia returns the Via of the goroutine on which the realm confirms subscriptions, or nil.
+// answerVia returns the backlog.Via, which batches writes, of the goroutine on which the realm confirms subscriptions. It
+// returns nil if the realm has none.
 func (b *Broker) answerVia() *backlog.Via {
 	if w, ok := b.realm.(answerWriter); ok {
 		return w.AnswerVia()
@@ -398,7 +405,7 @@ func (c *Client) answerLate(s *subscription) {
 	}
 }
 
-// answerAll answers the waiting subscriptions, and ends when there are none.
+// answerAll sends SUBSCRIBED and the retained events for each subscription in c.late, until that queue is empty.
 func (c *Client) answerAll() {
 	for s := c.nextLate(); s != nil; s = c.nextLate() {
 		c.broker.answerWithRetained(s)

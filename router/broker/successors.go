@@ -12,36 +12,38 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A device can be back, and have published "online", before the routers know that its earlier session has ended. The
-// testament of that session would then overwrite the newer state. So such a late event is dropped if its session has a
-// successor on the topic. That is a younger session with the same authid, or likewise anonymous, which is still open and
+// A device can reconnect and publish "online" before the routers notice that its earlier session has ended. The testament of
+// that session would then overwrite the newer state. So such a late event is dropped if its session has a successor on the
+// topic. A successor is a newer session with the same authid (or anonymous like the earlier session) that is still open and
 //
 //   - has left the same testament, and has published on its topic, or
 //   - is the same instance, and has retained an event on the topic that the testament would replace, or
 //   - has replaced the retained event of the earlier session, or has retained the first event of the topic.
 //
-// Replicas of one program log in alike. A session whose instance and testament both differ is such a sibling, and no
-// successor. Its state still remains the retained one (newerstate.go).
+// Several instances of one program share an authid. A session whose instance name and testament both differ from the earlier
+// session's is treated as another instance (a sibling), not as a successor. Its retained event is still not replaced
+// (newerstate.go).
 //
-// A testament that is not retained may be a message rather than a state, such as "one user less". It is dropped only if
-// no other session has the authid.
+// A testament that is not retained may be a message rather than a state, such as "one user less". It is dropped only if no
+// third session uses the same authid.
 //
-// Events name their author (author.go), and each replica decides by the events that it has delivered. So a subscriber
-// gets the testament before the successor's publication, or not at all.
+// Events identify their publishing session (author.go), and each router decides from the events that it has delivered. So a
+// subscriber gets the testament before the new session's publication, or not at all.
 
 const (
-	// successionTime is for how long a new session can be a successor. It is longer than routers need to notice a dead
-	// connection. Sessions that are open together for longer are not one device.
+	// successionTime is how long after joining a session can suppress the testament of the same client's earlier session. It
+	// is longer than routers need to notice a dead connection. Sessions that overlap for longer do not belong to one device.
 	successionTime = 5 * time.Minute
-	// listedWithin is how long the record of a session may arrive behind its events.
+	// listedWithin is how long after a session's event the session is assumed to be open, because its registry entry may
+	// arrive later than its events.
 	listedWithin = 2 * time.Second
-	// sweepEvery is how often entries that no longer count are removed.
+	// sweepEvery is the interval at which expired entries are removed from successors.byKey.
 	sweepEvery = time.Minute
-	// maxSuccessors bounds the entries of one realm.
+	// maxSuccessors is the maximum number of entries in a realm's successors.byKey.
 	maxSuccessors = 1 << 19
 )
 
-// sessionLister is a Realm that knows the sessions of all replicas.
+// sessionLister is implemented by a Realm that can look up the sessions of all routers.
 type sessionLister interface {
 	Session(id wamp.ID) (cluster.SessionInfo, bool)
 	SessionsOf(authID string, yield func(*cluster.SessionInfo) bool)
@@ -49,37 +51,39 @@ type sessionLister interface {
 
 var _ sessionLister = (*cluster.Realm)(nil)
 
-// successors has the youngest publisher for each author.testament, instanceKey, stateKey, replacedKey and firstKey.
+// successors records the recent publishers that may make an earlier session's testament obsolete. It keeps the newest
+// session for each key. A key is an author.testament, or a result of instanceKey, stateKey, replacedKey or firstKey.
 type successors struct {
-	// mu is held while a late event is delivered. It is locked before retained.mu.
+	// mu guards the fields, and is held while a testament or another late event is delivered. It is locked before
+	// retained.mu.
 	mu    sync.Mutex
 	byKey map[uint64]successor
-	sweep *time.Timer // nil while byKey is empty
+	sweep *time.Timer // runs sweepSuccessors; nil while byKey is empty
 }
 
 type successor struct {
 	author
-	noted int64 // in microseconds since 1970
+	noted int64 // when the entry was recorded, in Unix microseconds
 }
 
-// replacedKey stands for the retained events of a session on a topic.
+// replacedKey returns the key in successors.byKey for the publisher that replaced the retained event of session on topic.
 func replacedKey(topic string, session wamp.ID) uint64 {
 	return xxhash.Sum64String(topic) ^ uint64(session)
 }
 
-// instanceKey stands for the publications of a named instance on a topic.
+// instanceKey returns the key in successors.byKey for publications on topic with the authid and instance name of by.
 func instanceKey(topic string, by author) uint64 {
 	return xxhash.Sum64String(topic) ^ by.client ^ bits.Reverse64(by.instance)
 }
 
-// stateKey stands for the retained events of a named instance on a topic. Its other publications make no successor, since
-// the processes of one pod share its name.
+// stateKey returns the key in successors.byKey for retained events on topic with the authid and instance name of by. Other
+// publications do not suppress a testament, because all processes of a pod share one instance name.
 func stateKey(topic string, by author) uint64 { return ^instanceKey(topic, by) }
 
-// firstKey stands for a client that has retained an event on a topic without one.
+// firstKey returns the key in successors.byKey for a client that has published the first retained event of topic.
 func firstKey(topic string, client uint64) uint64 { return ^xxhash.Sum64String(topic) ^ client }
 
-// listed reports whether a session is open at any replica.
+// isSessionOpen reports whether the session is open at any router.
 func (b *Broker) listed(session wamp.ID) bool {
 	realm, ok := b.realm.(sessionLister)
 	if ok {
@@ -88,14 +92,15 @@ func (b *Broker) listed(session wamp.ID) bool {
 	return ok
 }
 
-// current reports whether a successor is still young and open.
+// isCurrent reports whether the session of s joined less than successionTime ago, and is still open.
 func (b *Broker) current(s successor) bool {
 	young := time.Since(time.UnixMicro(int64(s.joined))) < successionTime
 	return young && (time.Since(time.UnixMicro(s.noted)) < listedWithin || b.listed(s.session))
 }
 
-// isSibling reports whether a successor is another client than the author of a late event. A successor that published
-// before it left its testament was noted without it. Called with successors.mu held.
+// isSibling reports whether s is a different client than by, the author of a testament. It uses the latest entry of s's
+// session, because an entry from before that session added its testament lacks the testament's hash. Called with
+// successors.mu held.
 func (b *Broker) isSibling(s successor, by author, topic string) bool {
 	if latest := b.successors.byKey[instanceKey(topic, s.author)]; latest.session == s.session {
 		s = latest
@@ -103,7 +108,8 @@ func (b *Broker) isSibling(s successor, by author, topic string) bool {
 	return s.isSiblingOf(by)
 }
 
-// onlySessions reports whether the authid of a successor has no further session than that of the author.
+// areOnlySessions reports whether the sessions of s and by are the only ones with their authid. It returns false for
+// anonymous clients.
 func (b *Broker) onlySessions(s successor, by author) bool {
 	realm, ok := b.realm.(sessionLister)
 	if !ok || by.client == 0 {
@@ -119,8 +125,9 @@ func (b *Broker) onlySessions(s successor, by author) bool {
 	return only
 }
 
-// noteAuthor records a publication before it is stored and delivered. If a late event that it succeeds is retained, that
-// event is removed, since it can have the newer stamp.
+// noteAuthor records by as a possible successor of earlier sessions, before e is stored and delivered. If the topic's
+// retained event is a testament or another late event of the same client's earlier session, noteAuthor removes it, because
+// it can have a later timestamp than e.
 func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 	b.successors.mu.Lock()
 	defer b.successors.mu.Unlock()
@@ -154,7 +161,8 @@ func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 	}
 }
 
-// addSuccessor is called with successors.mu held.
+// addSuccessor stores by under key, unless the table is full or a newer open session holds that key. Called with
+// successors.mu held.
 func (b *Broker) addSuccessor(key uint64, by author) {
 	all := &b.successors
 	known, ok := all.byKey[key]
@@ -181,8 +189,8 @@ func (b *Broker) sweepSuccessors() {
 	all.sweep = nil
 }
 
-// unlessSucceeded calls store for an event, and reports whether it did. It does not for a late event whose session has a
-// successor.
+// unlessSuperseded calls store and returns true, unless e is a testament or another late event that a newer session of the
+// same client has made obsolete.
 func (b *Broker) unlessSucceeded(e *cluster.Event, retain bool, store func()) bool {
 	by, ok := authorOf(e)
 	if ok && by.late {
@@ -205,7 +213,8 @@ func (b *Broker) unlessSucceeded(e *cluster.Event, retain bool, store func()) bo
 	return true
 }
 
-// publishForSession publishes an event that the router makes for a session here, unless the session has a successor.
+// publishForSession publishes an event, such as a testament, on behalf of a local session. It does nothing if a newer
+// session of the same client has made the event obsolete.
 func (b *Broker) publishForSession(e *cluster.Event, except *Client) {
 	o, err := parseForDelivery(e.Options, b.rules())
 	var repeated *repetition

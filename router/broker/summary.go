@@ -6,13 +6,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// summaryTopic is that of the last event when a replica sends its history. The summary states up to where that
-// history was complete, and what it had dropped. No session is eligible, so routers without a journal ignore it.
+// summaryTopic is the internal topic of the summary, the last event that a router sends when it transfers its history. The
+// summary states up to which position that history was complete, and which events it had dropped. No session is eligible for
+// it, so older routers ignore it.
 const summaryTopic = "wamp.router.history"
 
 func (r HistoryRule) key() string { return r.Match.String() + " " + r.URI }
 
-// historyWithSummary returns the events of the history, and its summary last.
+// historyWithSummary returns all events of the history, followed by a summary event that states how complete the history is.
 func (b *Broker) historyWithSummary() []*cluster.Event {
 	j := &b.journal
 	j.mu.Lock()
@@ -41,11 +42,12 @@ func summaryEvent(fields map[string]any) *cluster.Event {
 
 func positionIn(summary wamp.Dict, name string) cursor.Position {
 	text, _ := summary.Str(name)
-	p, _ := cursor.Parse(text) // the zero position claims nothing
+	p, _ := cursor.Parse(text) // an error yields the zero position, which includes no events
 	return p
 }
 
-// applySummary admits what another replica had admitted when it sent its history.
+// applySummary merges the summary of another router's history into the journal. It advances to that router's position, and
+// sends gap notices for events that were lost or dropped before they arrived here.
 func (b *Broker) applySummary(summary wamp.Dict) {
 	field := func(name string) cursor.Position { return positionIn(summary, name) }
 	j := &b.journal
@@ -69,7 +71,8 @@ func (b *Broker) applySummary(summary wamp.Dict) {
 	h.mu.Unlock()
 	if j.noteAge(j.lost); j.overdue {
 		j.overdue = false
-		go b.reportLoss("a long split has healed") // the reader of a link must not wait for another
+		// Use a goroutine, because the reader of one router link must not block on writing to another.
+		go b.reportLoss("a long split has healed")
 	}
 	if j.admitted.Includes(theirs) {
 		return

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Scope is when a testament is published (WAMP advanced profile, "Testaments"). Without session
-// resumption both are published at the end of the session, the detached ones first.
+// Scope determines when a testament is published (WAMP advanced profile, "Testaments"). The router has no session
+// resumption, so testaments of both scopes are published when the session ends, Detached first.
 type Scope uint8
 
 const (
@@ -20,7 +20,7 @@ const (
 	Detached
 )
 
-// ParseScope reads the argument scope; empty is destroyed.
+// ParseScope parses the "scope" argument of the testament procedures. The empty string means Destroyed.
 func ParseScope(s string) (Scope, error) {
 	switch s {
 	case "", "destroyed":
@@ -31,7 +31,8 @@ func ParseScope(s string) (Scope, error) {
 	return 0, fmt.Errorf("unknown scope %q: use destroyed or detached", s)
 }
 
-// testaments are those of one session. Only its reading goroutine accesses them, except for presence.
+// testaments holds the testaments of one session. Only the goroutine that reads the session's connection accesses it, except
+// for the field presence.
 type testaments struct {
 	list  []testament // in the order in which they were added
 	bytes int
@@ -48,8 +49,8 @@ type testament struct {
 	answer *access.Answer
 }
 
-// firstNumber is the first number of the testaments of a scope. All numbers have the same length,
-// and those that are published first are smaller.
+// firstNumber maps a scope to the base from which its testaments are numbered. All numbers have the same number of digits,
+// and the scope that is published first has the smaller numbers.
 var firstNumber = [...]uint64{Detached: 1 << 50, Destroyed: 1 << 51}
 
 // AddTestament stores an event that is published when the session ends or its replica fails. The
@@ -143,13 +144,13 @@ func (c *Client) FlushTestaments(scope Scope) int {
 // HasTestaments reports whether the session has testaments. It may be called from any goroutine.
 func (c *Client) HasTestaments() bool { return c.hasTestaments.Load() }
 
-// publishTestaments publishes the testaments of the session.
+// publishTestaments publishes each of the session's testaments that is still authorized, and then discards them all.
 func (c *Client) publishTestaments() {
 	if c.testaments.Load() == nil {
 		return
 	}
 	c.keepPresence(nil)
-	reachable := true // the authorizer
+	reachable := true // false once the authorizer could not be reached
 	for _, scope := range []Scope{Detached, Destroyed} {
 		for _, t := range c.testaments.Load().list {
 			if t.scope != scope {
@@ -162,7 +163,9 @@ func (c *Client) publishTestaments() {
 			if !access.Decide(c.session.Role(), r, t.answer).Allows(auth.Publish) {
 				continue
 			}
-			if c.session.SaidGoodbye() { // the client has asked for its testaments now
+			// After a GOODBYE the client expects its testaments now, so clear author.late, which would let a newer session
+			// suppress them.
+			if c.session.SaidGoodbye() {
 				t.event.Options = c.authorOn(nil).addTo(t.event.Options)
 			}
 			c.broker.publishForSession(t.event, nil)
@@ -185,12 +188,12 @@ func (b *Broker) Testament(content []byte) {
 		return
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
-	if by, named := authorOf(e); err != nil || named && b.listed(by.session) { // its replica is back already
+	if by, named := authorOf(e); err != nil || named && b.listed(by.session) { // if the session is open again, its router has already rejoined
 		return
 	}
 	var repeated *repetition
 	delivered := b.unlessSucceeded(e, o.retain, func() {
-		if e.Stamp > 0 { // otherwise it is from a replica of another version
+		if e.Stamp > 0 { // a testament from a router of another version has no Stamp
 			e.Stamp = b.testamentStamp(e)
 		}
 		_, repeated = b.deliverKeepingState(e, &o, nil)
@@ -201,9 +204,8 @@ func (b *Broker) Testament(content []byte) {
 	}
 }
 
-// testamentStamp returns the stamp of a testament, which makes it the last stored event of its
-// topic. The replicas compute the same stamp when they store the same events, because none uses its
-// own clock.
+// testamentStamp returns a timestamp that makes the testament e the last stored event of its topic. Routers that store the
+// same events compute the same timestamp, because none uses its own clock.
 func (b *Broker) testamentStamp(e *cluster.Event) uint64 {
 	stamp := e.Stamp
 	b.retained.mu.RLock()
@@ -212,13 +214,13 @@ func (b *Broker) testamentStamp(e *cluster.Event) uint64 {
 	b.retained.mu.RUnlock()
 	newest, remembered := b.history.Load().newest(e)
 	if known = max(known, remembered); known > 0 {
-		return known // already received from another replica
+		return known // the testament was already received from another router
 	}
 	return max(stamp, newest+1)
 }
 
-// A testament is encoded as one MessagePack dictionary, with the parts of its event unchanged and
-// the time at which it was added.
+// encodeTestament encodes a testament as one MessagePack dictionary. It contains the parts of e unchanged, the client's
+// identity, and stamp, the time at which the testament was added.
 func encodeTestament(e *cluster.Event, who *auth.Identity, stamp uint64) []byte {
 	d := wamp.MustDict(wamp.MessagePack, map[string]any{
 		"topic": e.Topic, "publication": uint64(e.Publication), "role": who.Role.Name, "authid": who.ProvenAuthID(), "stamp": stamp,
@@ -230,7 +232,7 @@ func encodeTestament(e *cluster.Event, who *auth.Identity, stamp uint64) []byte 
 	if who.Attributes == nil {
 		return d.Raw
 	}
-	// All of them, since the role may use another one when the testament is published.
+	// Include all attributes, because the role may depend on different attributes by the time the testament is published.
 	return extend(d, wamp.MessagePack, nil, func(w *wamp.DictWriter) { who.Attributes.AddTo(w, "attributes") }).Raw
 }
 
@@ -277,7 +279,8 @@ func decodeTestament(content []byte) (e *cluster.Event, role string, ok bool) {
 	return e, role, e.Topic != ""
 }
 
-// withAuthorizer adds the authorizer that allowed a testament, if one did, to its encoding.
+// withAuthorizer returns the encoded testament content with the name of the authorizer that allowed it. If answer is nil,
+// content is unchanged.
 func withAuthorizer(content []byte, answer *access.Answer) []byte {
 	if answer == nil {
 		return content
@@ -288,7 +291,7 @@ func withAuthorizer(content []byte, answer *access.Answer) []byte {
 	}).Raw
 }
 
-// authorizerOf is the inverse of withAuthorizer.
+// authorizerOf returns the authorizer's permission that withAuthorizer stored in an encoded testament, or nil.
 func authorizerOf(content []byte) *access.Answer {
 	d := wamp.Dict{Format: wamp.MessagePack, Raw: content}
 	procedure, ok := d.Str("authorizer")

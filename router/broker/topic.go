@@ -11,20 +11,20 @@ import (
 type topic struct {
 	uri   string
 	match wamp.Match
-	id    wamp.ID // the public id; a subscription may have another one
+	id    wamp.ID // the cluster-wide subscription id; a client may have received a different id
 
 	// subscribers is read without a lock. Elements within the length of a published slice never
 	// change. Broker.mu guards appends.
 	subscribers atomic.Pointer[[]*subscription]
-	gone        int // how many of them have ended; guarded by Broker.mu
+	gone        int // number of ended subscriptions still in subscribers; guarded by Broker.mu
 }
 
-// topicSize is what a topic takes in the broker. It shares its URI with a subscription.
+// topicSize is the approximate memory, in bytes, that a topic uses in the broker. Its URI is not included, because a
+// subscription shares that string.
 const topicSize = 220
 
-// fewSubscribers is the length up to which a list is copied whenever a subscriber leaves. Longer
-// lists are copied when half of their subscribers have left, so that the cost of many departures
-// stays linear.
+// fewSubscribers is the length up to which a topic's subscriber list is compacted whenever a subscriber leaves. Longer lists
+// are compacted when half of their subscribers have left, so that the cost of many departures stays linear.
 const fewSubscribers = 32
 
 func (t *topic) list() []*subscription {
@@ -55,7 +55,7 @@ func (b *Broker) addSubscriber(s *subscription) {
 	s.topic = t
 }
 
-// removeSubscriber removes a subscription, and its topic with the last one.
+// removeSubscriber removes s from its topic, and deletes the topic if s was its last subscription.
 func (b *Broker) removeSubscriber(s *subscription) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -97,7 +97,7 @@ func (b *Broker) exact(uri string) *topic {
 	return nil
 }
 
-// find appends the topic and the patterns that match an event.
+// find appends to found the subscribed topic and patterns that match uri, and returns the result.
 func (b *Broker) find(uri string, found []*topic) []*topic {
 	if t := b.exact(uri); t != nil {
 		found = append(found, t)

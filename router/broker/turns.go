@@ -7,13 +7,14 @@ import (
 )
 
 const (
-	// lightBytes is the size of the stored events that may be sent under a lock that publishers need.
+	// maxLockedBytes is the maximum total size of stored events that may be sent while holding a lock that publishers need.
 	lightBytes = 16 << 10
-	// lightSearch is how many stored events may be searched without a turn.
+	// maxSearchWithoutPermit is the largest number of stored events that may be searched without a permit from
+	// Broker.readPermits.
 	lightSearch = 256
 )
 
-// areLight reports whether events take at most lightBytes.
+// areSmall reports whether the total size of events is at most maxLockedBytes.
 func areLight(events []*cluster.Event) bool {
 	bytes := 0
 	for _, e := range events {
@@ -25,9 +26,9 @@ func areLight(events []*cluster.Event) bool {
 	return true
 }
 
-// turns is a semaphore that admits the readers of a realm's stored events to half of the processors. Hundreds of them
-// begin at once after a restart, and a link's reader would queue behind all of them for each lock and for a processor.
-// A turn is taken before any lock that publishers need, and its holder waits for no client.
+// readSemaphore limits the concurrent readers of a realm's stored events to half of GOMAXPROCS. Hundreds of readers start at
+// once after a restart, and the goroutine that reads a link from another router would queue behind them for locks and CPU
+// time. A permit must be acquired before any lock that publishers need, and its holder must not wait for a client.
 type turns chan struct{}
 
 func newTurns() turns { return make(turns, max(1, runtime.GOMAXPROCS(0)/2)) }

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// errFull is why the remaining retained events are not sent.
+// errFull is logged for the retained events that are dropped because a new subscriber's send buffer is full.
 var errFull = errors.New("the outbound buffer of the connection is full")
 
 // undelivered counts and logs an event that a subscriber does not get, since the publisher is not
@@ -31,7 +31,7 @@ func (c *Client) PublishRefused(topic, why string) {
 	c.broker.line(slog.LevelWarn, TooDeep, "publication refused", topic, c.session, errors.New(why))
 }
 
-// line logs a problem with an event on a topic, and the session that it concerns.
+// logDrop logs that an event on topic was dropped for session s. The log lines are rate-limited for each Reason.
 func (b *Broker) line(level slog.Level, r Reason, message, topic string, s *session.Session, err error) {
 	if !b.log.Enabled(context.Background(), level) {
 		return

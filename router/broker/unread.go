@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Unread measures what the history has of a topic or pattern beyond a reader's position. Its work grows with the
-// number of stored events beyond that position.
+// Unread returns how many stored events of a topic or pattern lie after the reader's position from, and which share of the
+// history they span. Its cost grows with the number of stored events after that position.
 func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, from cursor.Position) contract.Unread {
 	h := b.history.Load()
 	wanted := topicsOf(reader, match, uri, nil)
@@ -26,7 +26,8 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 		if !t.rule.overlaps(match, uri) {
 			continue
 		}
-		// From the reader's oldest event on, the events of other topics take room too.
+		// Count all events from the reader's oldest unread event on, because events of other topics use the history's
+		// capacity too.
 		var own, events, size int
 		for _, e := range h.tail(t, from) {
 			if place(e) > from.Of(e.Origin) && wanted(e.Topic) && addressed(e.Options) {
@@ -37,7 +38,7 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 				size += eventSize(e)
 			}
 		}
-		unread.Events = max(unread.Events, own) // rules may overlap
+		unread.Events = max(unread.Events, own) // not a sum, because overlapping rules store the same events
 		unread.Share = max(unread.Share, float64(events)/float64(t.rule.Limit), float64(size)/float64(max(h.bytes, 1)))
 	}
 	if unread.Evicted {
@@ -53,8 +54,9 @@ func topicsOf(reader *session.Session, match wamp.Match, uri string, answer *acc
 	}
 }
 
-// audiencesOf returns isAddressedTo for the stored events of one scan, during which the reader's session waits. It parses
-// a recurring audience once: such options differ only in the place that [Broker.record] has appended.
+// audienceFilter returns a function that reports whether an event with the stored options is addressed to reader. It caches
+// its results, because the reader's session is blocked during a scan. The cache key omits the origin and predecessor that
+// [Broker.record] appends, which differ for each event.
 func audiencesOf(reader *session.Session) func(stored wamp.Dict) bool {
 	const maxKnown = 1024
 	known := map[string]bool{}
@@ -83,9 +85,9 @@ func isAddressedTo(reader *session.Session, given wamp.Dict) bool {
 	return err == nil && o.audience.admits(reader)
 }
 
-// tail returns a copy of a rule's events from the first one that a position does not include.
+// tail returns a copy of t's events, starting at the first event after the position from.
 func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
-	var oldest []*cluster.Event // of each origin
+	var oldest []*cluster.Event // the first unread event from each publishing router
 	h.mu.Lock()
 	for origin, list := range t.byOrigin {
 		if later := between(list, from.Of(origin), math.MaxUint64); len(later) > 0 {
@@ -100,7 +102,8 @@ func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
 	return events
 }
 
-// notifySkip sends the gap notice of a follower that has skipped from a position to its present one. Called with s.mu held.
+// notifySkip sends a gap notice to s, whose history position has jumped forward from the position from. The notice states
+// whether an event was certainly lost. Called with s.mu held.
 func (b *Broker) notifySkip(s *subscription, from cursor.Position) {
 	reader := s.client.session
 	lost := b.evictions.anyBetween(reader, from, s.follower.at, topicsOf(reader, s.match, s.uri, s.answer.Load()))

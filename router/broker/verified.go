@@ -7,16 +7,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// If a log-in of the realm declares an attribute, eligible_NAME compares only the value that the log-in has verified,
-// because a client can write anything in HELLO. The publisher's replica stores the names of these attributes with the
-// event, so that a stored event stays closed when the declaration is removed. Whoever reads the event adds the names that
-// are declared by then, which covers the events of routers before 0.8.0. Those routers deliver by HELLO.
+// If an authentication method of the realm declares an attribute, eligible_NAME compares only the value that was verified at
+// log-in, because a client can write anything in HELLO. The publisher's router stores the names of these attributes with the
+// event, so that a stored event stays restricted after the declaration is removed. A router that delivers the event also
+// treats the currently declared attributes as verified, which covers events from routers before 0.8.0. Those routers compare
+// the values in HELLO.
 
-// verifiedOption holds the names of an event's verified attributes between replicas, separated by spaces.
+// verifiedOption is the option key in which routers forward the space-separated names of the attributes that must be
+// compared with values verified at log-in.
 const verifiedOption = "verified"
 
-// verify applies the attributes that a realm declares to the audience. An option eligible_NAME without a list of values
-// then matches no subscriber. It returns the fault of a malformed option about such an attribute, if there is one.
+// verify marks the attributes in o.audience that the realm declares as verified. For such an attribute, an option
+// eligible_NAME without a list of values matches no subscriber. It returns an error if an option for such an attribute is
+// malformed.
 func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 	if !o.byAttribute {
 		return nil
@@ -35,14 +38,15 @@ func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 			malformed = err
 		}
 		if eligible && len(values) == 0 {
-			o.audience.eligibleAuthID = []string{} // which routers of all releases understand
+			o.audience.eligibleAuthID = []string{} // routers of all releases read an empty list as "no subscriber"
 			o.audience.rewritten = true
 		}
 	}
 	return malformed
 }
 
-// verifyAudience is verify for an event of the client, which is refused if there is an error.
+// verifyAudience logs questionable options of the client's publication, and applies the realm's declared attributes with
+// options.verify. If it returns an error, the publication must be refused.
 func (c *Client) verifyAudience(topic string, o *options, given wamp.Dict) error {
 	if !o.byAttribute && !o.misspelt && !o.nullList {
 		return nil
@@ -51,10 +55,11 @@ func (c *Client) verifyAudience(topic string, o *options, given wamp.Dict) error
 	return o.verify(given, c.session.Access.Load())
 }
 
-// parseForDelivery is parseForwarded with the attributes that a realm declares now.
+// parseForDelivery parses the options of a forwarded or stored event, and marks the attributes that rules currently declares
+// as verified.
 func parseForDelivery(d wamp.Dict, rules *auth.Realm) (options, error) {
 	o, err := parseForwarded(d)
-	_ = o.verify(d, rules) // only the publisher's replica refuses
+	_ = o.verify(d, rules) // only the publisher's router rejects malformed options
 	return o, err
 }
 

@@ -11,25 +11,25 @@ import (
 const (
 	onActive  = "wamp.registration.on_active"
 	getActive = "wamp.registration.get_active"
-	// activeTimeout is how long a callee keeps its state while the router does not confirm it.
+	// activeTimeout limits a get_active call. If the router does not answer in time, the callee is reported as a standby.
 	activeTimeout = 5 * time.Second
 )
 
-// Activation is the state of a callee of a single, first or last procedure.
+// Activation says whether a callee is active or a standby. It applies to the invocation policies single, first and last.
 type Activation struct {
-	// Active reports whether this callee gets the calls.
+	// Active is true if the routers send the procedure's calls to this callee.
 	Active bool
-	// Term identifies the activation, if the WampProcedure has spec.failover. With failover.exclusive it
-	// is a fencing token. It is 0 for a standby.
+	// Term is a number that grows with each change of the active callee, if the WampProcedure has spec.failover. With
+	// failover.exclusive it is a fencing token. It is 0 for a standby.
 	Term uint64
 }
 
-// OnActive calls f with the state of this callee, and again at each change until the registration ends.
-// A callee without a session or a registration is a standby. The first call of the procedure can arrive
-// before f runs, and a callee that is cut off learns it late: this is a notification, not a lock.
+// OnActive calls f with the state of this callee, and again at each change until the registration ends. A callee without a
+// session or a registration is a standby. This is a notification, not a lock: the first call of the procedure can arrive
+// before f runs, and a callee that is cut off from its router learns of its replacement late.
 //
-// f runs in one goroutine. Close waits for it, so it must not call Close. The context is for the setup alone.
-// The role has to subscribe to wamp.registration.on_active and call wamp.registration.get_active.
+// All calls of f run in one goroutine. Close waits for f, so f must not call Close. ctx limits only the setup. The client's
+// role needs permission to subscribe to wamp.registration.on_active and to call wamp.registration.get_active.
 func (r *Registration) OnActive(ctx context.Context, f func(Activation)) error {
 	w := &activeWatch{r: r, notify: f, changed: make(chan struct{}, 1)}
 	if _, err := r.c.Call(ctx, getActive, r.uri, w.match()); err != nil {
@@ -48,8 +48,8 @@ func (r *Registration) OnActive(ctx context.Context, f func(Activation)) error {
 	return nil
 }
 
-// activeWatch follows the active callee of one registration. An event only triggers a new query, so
-// the order of events and results does not matter.
+// activeWatch tracks whether one registration is the active callee, for OnActive. An on_active event only triggers a new
+// get_active call, so the order of events and results does not matter.
 type activeWatch struct {
 	r       *Registration
 	events  *Subscription
@@ -101,14 +101,15 @@ func (w *activeWatch) run() {
 	}
 }
 
-// follow reports the state in one session. It returns true if the watch goes on in the next one.
+// watchSession passes each change of the Activation to w.notify, until s or the registration ends. It returns true if the
+// watch should continue in the next session.
 func (w *activeWatch) follow(s *session) bool {
 	for {
 		state, err := w.query(s)
 		w.set(state)
 		var retry <-chan time.Time
 		revoked := w.events.Done()
-		if err != nil || w.events.Err() != nil { // without the subscription, polling is all that is left
+		if err != nil || w.events.Err() != nil { // without the subscription, fall back to polling
 			retry, revoked = time.After(time.Second), nil
 		}
 		select {
@@ -126,7 +127,7 @@ func (w *activeWatch) follow(s *session) bool {
 func (w *activeWatch) query(s *session) (Activation, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, activeTimeout)
 	defer cancel()
-	// The deadline does not apply here: a canceled REGISTER would be undone.
+	// Use s.ctx, which has no activeTimeout, because a canceled REGISTER would be undone.
 	for _, b := range []*binding{&w.events.binding, &w.r.binding} {
 		if err := b.ensure(s.ctx, s); err != nil {
 			return Activation{}, err

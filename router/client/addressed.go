@@ -15,36 +15,36 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxHashOfAll is the largest size of the transaction hash of CallAll. Routers drop a hash of more than 256 bytes, and each
-// part adds a dot and a session of up to 16 digits.
+// maxCallAllHash is the maximum length of the transaction hash passed to CallAll. Routers drop a hash of more than 256
+// bytes, and CallAll appends a dot and each worker's session id of up to 16 digits.
 const maxHashOfAll = 256 - 17
 
-// Instance names the worker of a pool that gets a call. It stands among the arguments. The call reaches that worker or
-// fails, and needs the permission to call wamp.registration.find_callees.
+// Instance directs a call to the worker of a pool with this instance name. Pass it in the call's argument list. The call
+// reaches that worker or fails. The caller needs the permission to call wamp.registration.find_callees.
 type Instance string
 
-// Outcome is what has become of the call to one worker in [Client.CallAll].
+// Outcome is the result or error of the call to one worker in [Client.CallAll].
 type Outcome struct {
 	// Instance is the worker's name. It is empty if the worker has none, and need not be unique.
 	Instance string
 	Session  uint64
-	// Result is nil unless Err is. Err matches [ErrNotExecuted] if the worker has certainly not got the call.
+	// Result is nil if Err is set. Err matches [ErrNotExecuted] if the worker certainly did not receive the call.
 	Result *Result
 	Err    error
 }
 
-// CallAll calls each worker of a pool at the same time, and returns an outcome for each that was registered when it began,
-// in the order of their registration. It returns an error only if it has called no worker: for example [ErrNoSuchProcedure]
-// if there is none. The caller needs the permission to call wamp.registration.find_callees.
+// CallAll calls all workers of a pool concurrently. It returns an outcome for each worker that was registered when CallAll
+// began, in the order of their registration. It returns an error only if it has called no worker: for example
+// [ErrNoSuchProcedure] if there is none. The caller needs the permission to call wamp.registration.find_callees.
 //
-// The arguments are those of [Client.Call], without Progress and Instance. CallOptions.Timeout and the context limit the
-// whole. Each worker gets a transaction hash of its own, which is CallOptions.TransactionHash or a random one, a dot, and the
-// worker's session. So CallOptions.TransactionHash has at most 239 bytes.
+// CallAll accepts the same arguments as [Client.Call], except Progress and Instance. CallOptions.Timeout and ctx limit the
+// whole operation. Each worker gets its own transaction hash: CallOptions.TransactionHash (random by default), a dot, and
+// the worker's session id. So CallOptions.TransactionHash may have at most 239 bytes.
 func (c *Client) CallAll(ctx context.Context, procedure string, args ...any) ([]Outcome, error) {
 	return c.callAll(ctx, procedure, args, false)
 }
 
-// CallAll is [Client.CallAll] with [CallOptions].Retry. A service that stops waits for it.
+// CallAll is like [Client.CallAll], but always sets [CallOptions].Retry. A stopping service waits for the calls to end.
 func (s *Service) CallAll(ctx context.Context, procedure string, args ...any) ([]Outcome, error) {
 	early, ok := s.beginCall()
 	if !ok {
@@ -92,13 +92,14 @@ func (c *Client) callAll(ctx context.Context, procedure string, args []any, retr
 	return outcomes, nil
 }
 
-// transactionHash returns the hash that the program has given a call with CallOptions, or else a random one.
+// transactionHash returns the transaction hash from the call's Options or CallOptions, or a random hash if neither sets one.
+// c.call must not be nil.
 func (c *content) transactionHash() string {
 	given, _ := c.options["transaction_hash"].(string)
 	return cmp.Or(given, c.call.TransactionHash, rand.Text())
 }
 
-// callInstance is callWithOptions for arguments that include an Instance.
+// callInstance looks up the worker named by body.instance, and sends the call to that worker.
 func (c *Client) callInstance(ctx context.Context, procedure string, what content) (*Result, error) {
 	began := time.Now()
 	callees, err := c.findCallees(ctx, procedure, &what)
@@ -108,7 +109,8 @@ func (c *Client) callInstance(ctx context.Context, procedure string, what conten
 	return c.callWithOptions(ctx, procedure, what.addressedTo(callees[0], began))
 }
 
-// findCallees returns the callees that a call is for, of which there is at least one. An error matches ErrNotExecuted.
+// findCallees asks the router for the procedure's callees, or only for those named body.instance if that is set. It returns
+// at least one callee, or an error that matches ErrNotExecuted.
 func (c *Client) findCallees(ctx context.Context, procedure string, what *content) ([]addressed.Callee, error) {
 	find := content{args: []any{procedure}, policy: repeatInMove, ofOnConnect: what.ofOnConnect}
 	find.call = &CallOptions{Timeout: what.call.Timeout, Idempotent: what.call.Retry || what.call.Idempotent}
@@ -132,7 +134,8 @@ func (c *Client) findCallees(ctx context.Context, procedure string, what *conten
 	return callees, err
 }
 
-// addressedTo returns the call for one callee, with options of its own and with what is left of the timeout.
+// addressedTo returns a copy of the call that only the given callee may receive. The copy has its own options, and its
+// timeout is reduced by the time since began.
 func (c *content) addressedTo(callee addressed.Callee, began time.Time) content {
 	part := *c
 	part.instance = ""
@@ -144,7 +147,7 @@ func (c *content) addressedTo(callee addressed.Callee, began time.Time) content 
 	return part
 }
 
-// takeInstance returns the arguments of a call without their Instance, and that Instance. It is empty if there is none.
+// takeInstance returns a call's arguments without the Instance, and the Instance itself, which is "" if args contains none.
 func takeInstance(args []any) ([]any, Instance, error) {
 	for i, arg := range args {
 		instance, ok := arg.(Instance)
@@ -159,19 +162,21 @@ func takeInstance(args []any) ([]any, Instance, error) {
 	return args, "", nil
 }
 
-// addresses reports whether a call belongs to the protocol of package addressed.
+// usesAddressing reports whether a call names a specific callee, or looks up callees for that purpose. See package
+// addressed.
 func addresses(procedure string, options Options) bool {
 	_, names := options[addressed.Option]
 	return names || procedure == addressed.FindProcedure
 }
 
-// cannotAddress returns the error for an addressed call in a session whose router would ignore the address.
+// cannotAddress returns the error for a call to a specific worker when the router of s lacks that feature, and would pick
+// any worker.
 func cannotAddress(s *session) error {
 	text := "the router at " + redact.Address(s.Address) + " cannot call a certain worker: that needs wamp-router 0.10.0"
 	return &Error{URI: wamp.ErrFeatureNotSupported, Args: []any{text}, notExecuted: true}
 }
 
-// isFinal reports whether an addressed call must not be repeated after an error, although it may not have been executed.
+// isFinal reports whether err rules out retrying a call to a specific worker, even if the call was not executed.
 func isFinal(err error) bool {
 	return errors.Is(err, ErrNoSuchProcedure) || errors.Is(err, ErrNoAvailableCallee) || errors.Is(err, &Error{URI: wamp.ErrFeatureNotSupported})
 }

@@ -8,33 +8,35 @@ import (
 	"sync/atomic"
 )
 
-// errNotRegistered is why a Service cannot ask for a lease while its procedures are refused or revoked.
+// errNotRegistered means that a Service cannot request its lease, because the router has refused or revoked its
+// registrations.
 var errNotRegistered = errors.New("no procedure with a lease is registered")
 
-// anchors are the procedures of a Service, one of which its jobs name when they ask for the lease. That is the first
-// one that has a lease, since a release may have procedures that its WampService does not list yet.
+// leaseCandidates chooses the procedure that a Service names when it requests the lease for its jobs. It uses the first
+// procedure that has a lease, since a new release of the program may have procedures that its WampService does not list yet.
 //
-// A procedure is passed over only if the router states that it has no lease. While that is not known, the jobs wait: the
-// next procedure may belong to another WampService, and they would then run in two instances.
+// A procedure is skipped only if the router states that it has no lease. While that is unknown, the jobs wait: the next
+// procedure may belong to another WampService, and the jobs would then run in two instances.
 type anchors struct {
 	all []*anchor
-	// chosen is the one whose last request the router has accepted, or nil. It stays while that procedure is revoked or
-	// refused, even for a lack of permission.
+	// chosen is the procedure whose last lease request the router accepted, or nil. It stays chosen while its registration
+	// is revoked or refused, even for a lack of permission.
 	chosen *anchor
 }
 
-// anchor is one procedure of a Service.
+// leaseCandidate holds the registration state of a procedure that a Service may name in its lease requests.
 type anchor struct {
 	uri string
-	// awaited is set once the log has that the jobs wait for this procedure. It belongs to the loop that asks for the lease.
+	// warned is true once the warning has been logged that the jobs wait for this procedure. Only the goroutine that
+	// requests the lease uses it.
 	awaited bool
-	// latest is its latest registration, and nil before the first.
+	// latest is the procedure's most recent registration, or nil if it has never been registered.
 	latest atomic.Pointer[Registration]
-	// refusedWithoutLease reports that its latest REGISTER was refused, and that it has no lease.
+	// refusedWithoutLease is true if the router refused the latest REGISTER and stated that the procedure has no lease.
 	refusedWithoutLease atomic.Bool
 }
 
-// add returns the anchor of a further procedure.
+// add appends a candidate for the procedure uri and returns it.
 func (a *anchors) add(uri string) *anchor {
 	added := &anchor{uri: uri}
 	a.all = append(a.all, added)
@@ -54,7 +56,8 @@ func isRefusalWithoutLease(err error) bool {
 	return ok && refusal.noLease
 }
 
-// leaseOnce is Registration.leaseOnce for the procedure that has the lease. If none has one, it returns the first error.
+// leaseOnce calls Registration.leaseOnce on the chosen procedure, or else on the first procedure that has a lease. If no
+// procedure has a lease, it returns the first refusal.
 func (a *anchors) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
 	if a.chosen != nil {
 		err := a.chosen.leaseOnce(ctx, s, job)

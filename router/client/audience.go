@@ -6,11 +6,11 @@ import (
 	"sync/atomic"
 )
 
-// warnedOfAudience reports that this process has logged a dropped audience.
+// warnedOfAudience is true once warnOfDroppedAudience has logged its warning, which appears only once per process.
 var warnedOfAudience atomic.Bool
 
-// warnOfDroppedAudience logs once if an option that selects subscribers is among args and not among those that are sent.
-// That happens with several Options, of which only the last counts.
+// warnOfDroppedAudience logs a warning, once per process, if args contains an eligible or exclude option that is missing
+// from sent. That happens when args contains several Options values, because Publish uses only the last.
 func warnOfDroppedAudience(topic string, args []any, sent Options) {
 	for _, arg := range args {
 		options, _ := arg.(Options)

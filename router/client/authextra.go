@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// reservedExtra are the entries of authextra that change how routers treat a session. Their absence has a meaning too.
+// reservedExtra lists the authextra keys that Config.AuthExtra may not set, because their presence or absence changes how
+// routers treat a session.
 var reservedExtra = []string{"instance", "repeats_calls", move.AbleKey, move.SucceedsKey}
 
 // copyAuthExtra replaces AuthExtra with a deep copy that can be encoded and has no reserved entry.
@@ -27,7 +28,7 @@ func (cfg *Config) copyAuthExtra() error {
 	return nil
 }
 
-// copyDict returns a dictionary as its receiver would decode it.
+// copyDict returns a deep copy of values, made by encoding and decoding them.
 func copyDict(values map[string]any) (map[string]any, error) {
 	what, err := sorted([]any{Kwargs(values)})
 	if err != nil {
@@ -56,6 +57,6 @@ func (s Session) AuthExtra() map[string]any {
 	if s.extra == nil {
 		return nil
 	}
-	extra, _ := s.extra.Decode() // it was checked when it arrived
+	extra, _ := s.extra.Decode() // the dictionary was validated when WELCOME arrived
 	return extra
 }

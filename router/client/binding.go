@@ -11,18 +11,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// binding is what registrations and subscriptions have in common: it is in place in one session after the other.
+// binding is the part common to Registration and Subscription. It outlives sessions: the client registers or subscribes it
+// again in each new session.
 type binding struct {
 	c       *Client
 	what    wamp.MessageType
 	uri     string
 	options Options
-	// resumeOptions, if set, returns the options for the next session.
+	// resumeOptions, if set, returns the SUBSCRIBE options for the next session, including the position in the event history
+	// at which to resume.
 	resumeOptions func() Options
-	// bound adds it to the tables of a session, and unbind removes it. Both are called with s.mu held.
+	// bind adds the binding to the session's map of procedures or topics, and unbind removes it. Both are called with s.mu
+	// held.
 	bound, unbind func(s *session, id wamp.ID)
 
-	turn chan struct{} // held by who asks the router
+	// requestLock is a mutex that is held during each request to the router about this binding.
+	turn chan struct{}
 	done chan struct{}
 
 	mu    sync.Mutex
@@ -42,31 +46,33 @@ func (b *binding) init(c *Client, what wamp.MessageType, uri string, options []O
 	}
 }
 
-// Done is closed when the end has come: it was asked for, the router revoked it, or the client was closed.
+// Done returns a channel that is closed when the registration or subscription ends: the program has ended it, the router has
+// revoked it, or the client was closed.
 func (b *binding) Done() <-chan struct{} { return b.done }
 
-// Err returns why it ended, after Done was closed: nil when that was asked for, [ErrClosed] with the client, else the
-// router's reason.
+// Err returns why the registration or subscription ended, once Done is closed: nil if the program ended it, [ErrClosed] if
+// the client was closed, and otherwise the router's reason.
 func (b *binding) Err() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.err
 }
 
-// key names a topic with the way in which it matches.
+// key returns the binding's match policy and URI as one string, such as "prefix com.example".
 func (b *binding) key() string {
 	match, _ := b.options["match"].(string)
 	typed, _ := b.options["match"].(Match)
 	return cmp.Or(match, string(typed), "exact") + " " + b.uri
 }
 
-// hasTypedPattern reports whether the option match is a [Match] for a pattern, rather than a string.
+// hasTypedPattern reports whether the "match" option is MatchPrefix or MatchWildcard with the type [Match], rather than a
+// plain string.
 func (b *binding) hasTypedPattern() bool {
 	match := b.options["match"]
 	return match == MatchPrefix || match == MatchWildcard
 }
 
-// end reports whether it had not ended before.
+// end marks the binding as ended with the reason err, and closes b.done. It returns false if the binding had already ended.
 func (b *binding) end(err error) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -78,14 +84,16 @@ func (b *binding) end(err error) bool {
 	return true
 }
 
-// place is where it is, and its id there.
+// state returns the session in which the binding was last established (nil if none), its id in that session, and whether the
+// binding has ended.
 func (b *binding) place() (on *session, id wamp.ID, ended bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.on, b.id, b.ended
 }
 
-// claim waits for the turn to ask the router. It takes a free turn even if ctx has ended, as in a deferred Unsubscribe.
+// lockRequests acquires b.requestLock, or returns the error of ctx. It acquires a free lock even if ctx has ended, as it
+// often has in a deferred Unsubscribe.
 func (b *binding) claim(ctx context.Context) error {
 	select {
 	case b.turn <- struct{}{}:
@@ -100,7 +108,8 @@ func (b *binding) claim(ctx context.Context) error {
 	}
 }
 
-// ensure puts it in place in a session, unless it is there already.
+// ensure sends the binding's REGISTER or SUBSCRIBE in s and waits for the answer. It does nothing if the binding is already
+// established in s, or has ended.
 func (b *binding) ensure(ctx context.Context, s *session) error {
 	if err := b.claim(ctx); err != nil {
 		return err
@@ -115,7 +124,8 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 	if b.resumeOptions != nil {
 		options = b.resumeOptions()
 	}
-	asking, stop := s.whileCurrent(ctx) // a router answers no REGISTER of a session that is about to move
+	// Stop waiting when s is replaced: a stopping router does not answer the REGISTER of a session that is about to move.
+	asking, stop := s.whileCurrent(ctx)
 	defer stop()
 	w, err := s.ask(asking, order{what: b.what, uri: b.uri}, &content{options: options}, func(s *session, id wamp.ID, abandoned bool) {
 		if abandoned {
@@ -139,7 +149,8 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 	return nil
 }
 
-// keep puts a new binding in place, where the client is connected, and has it restored from then on.
+// addBinding registers or subscribes b in the current session, and records it so that later sessions restore it. It waits
+// for a connection if there is none.
 func (c *Client) keep(ctx context.Context, b *binding) error {
 	c.mu.Lock()
 	if c.conflicts(b) {
@@ -160,14 +171,17 @@ func (c *Client) keep(ctx context.Context, b *binding) error {
 			if c.ctx.Err() == nil {
 				continue
 			}
-			err = ErrClosed // joined returns the same session while Close waits for OnConnect
+			// Retrying would spin: awaitSession returns the same session while Close waits for OnConnect.
+			err = ErrClosed
 		}
-		_ = b.release(ctx) // a restore may have put it in place meanwhile
+		// Client.restore may have established the binding in the meantime.
+		_ = b.release(ctx)
 		return err
 	}
 }
 
-// drop ends a binding in the client, and reports whether it had not ended before.
+// drop ends b without notifying the router, so that later sessions do not restore it. It returns false if b had already
+// ended.
 func (c *Client) drop(b *binding) bool {
 	c.mu.Lock()
 	delete(c.kept, b)
@@ -175,7 +189,8 @@ func (c *Client) drop(b *binding) bool {
 	return b.end(nil)
 }
 
-// release ends a binding: it is restored no more, and removed where it is in place. ctx limits only the wait for that.
+// release ends the binding and unregisters or unsubscribes it at the router. ctx limits only the wait; the removal happens
+// in any case.
 func (b *binding) release(ctx context.Context) error {
 	if err := b.claim(ctx); err != nil {
 		if b.c.drop(b) {
@@ -190,14 +205,15 @@ func (b *binding) release(ctx context.Context) error {
 	return b.remove(ctx)
 }
 
-// removeInTurn removes a binding after the request that is restoring it, which ends with its session at the latest.
+// lockAndRemove waits for the request that is restoring the binding, and then removes the binding from its session. The wait
+// is bounded, because that request ends with its session at the latest.
 func (b *binding) removeInTurn(ended context.Context) {
 	b.turn <- struct{}{}
-	_ = b.remove(ended) // the program has got the context's error
+	_ = b.remove(ended) // release has already returned the context's error
 	<-b.turn
 }
 
-// remove takes a binding out of its session. The caller has the turn.
+// remove unregisters or unsubscribes the binding in its session. The caller must hold b.requestLock.
 func (b *binding) remove(ctx context.Context) error {
 	on, id, _ := b.place()
 	if on == nil {
@@ -205,12 +221,13 @@ func (b *binding) remove(ctx context.Context) error {
 	}
 	err := on.giveUp(b.target(), id, b.unbind).wait(ctx)
 	if errors.Is(err, errGone) || errors.Is(err, ErrLost) {
-		return nil // it ended with the session
+		return nil // the binding ended with the session
 	}
 	return err
 }
 
-// revoked takes an UNREGISTERED or UNSUBSCRIBED that nobody asked for.
+// handleRevocation handles an unsolicited UNREGISTERED or UNSUBSCRIBED: it ends the affected bindings with the router's
+// reason.
 func (s *session) revoked(m *wamp.Message) {
 	why := &Error{URI: wamp.ErrCanceled}
 	if reason, _ := m.Dict.Str("reason"); reason != "" {

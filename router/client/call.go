@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Result is the result of a call, or a part of it: see [Progress].
+// Result is the final result of a call, or a progressive result: see [Progress].
 type Result struct{ Message }
 
 func newResult(m *wamp.Message) *Result {
@@ -45,15 +45,15 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Re
 	return result, nil
 }
 
-// Go calls a procedure without waiting for its result, which done gets, or the error. It is for programs with many
-// calls in flight, and costs less than Call in a goroutine of its own. Go waits only while the client is not
-// connected, earlier calls have yet to be repeated, or the connection takes no more. Progressive results are for Call alone.
-// A call with [CallOptions] takes a goroutine, and is not ordered with other calls. All others of one procedure keep their order,
-// also when the client leaves a stopping router.
+// Go calls a procedure asynchronously, and passes the result or error to done. It is meant for programs with many calls in
+// flight, and costs less than running Call in a goroutine. Go blocks only while the client is not connected, earlier calls
+// have yet to be repeated, or the connection's send queue is full. It does not deliver progressive results. A call with
+// [CallOptions] runs in its own goroutine, and is not ordered with other calls. All other calls of one procedure keep their
+// order, even when the client leaves a stopping router.
 //
-// Go keeps a copy of the encoded arguments until the call has ended, because a repeat needs them. So 500 open calls with the
-// same 256 KiB take 125 MiB. Call keeps no copy, and neither does Go with CallOptions, whose arguments must therefore not change
-// until done runs.
+// Go keeps a copy of the encoded arguments until the call has ended, in case the call must be sent again. So 500 open calls
+// with the same 256 KiB use 125 MiB. Call keeps no copy, and neither does Go with CallOptions, whose arguments must
+// therefore not change until done runs.
 func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure string, args ...any) {
 	what, err := sortedForCall(args)
 	if err != nil {
@@ -90,32 +90,33 @@ func (c *Client) finishWithOptions(ctx context.Context, done func(*Result, error
 	done(c.callWithOptions(ctx, procedure, what))
 }
 
-// order is the head of a request.
+// requestHead holds the message type of a request and the URI or id that the request refers to.
 type order struct {
 	what wamp.MessageType
 	uri  string
 	id   wamp.ID
 }
 
-// waiter is a goroutine that waits for an answer.
+// waiter passes the answer to a request from the reader goroutine to the goroutine that is blocked on that request.
 type waiter struct {
 	pool     *sync.Pool
 	ready    chan struct{}
 	progress Progress
 	policy   repeatPolicy
 	uri      string
-	// bind is called with the id of REGISTERED or SUBSCRIBED, before anything else is read. abandoned reports that
-	// nobody waits for the answer any more.
+	// bind is called with the id from REGISTERED or SUBSCRIBED, before the next message is read. abandoned is true if the
+	// requester has stopped waiting.
 	bind func(id wamp.ID, abandoned bool)
 
-	// backlog is the size of the progressive results that progress has not returned from.
+	// backlog is the size in bytes of the progressive results that the Progress function has yet to process.
 	backlog atomic.Int64
 
-	mu        sync.Mutex
-	parts     []*Result
-	result    *Result
-	err       error
-	repeat    *repeat // nil unless err is errGone
+	mu     sync.Mutex
+	parts  []*Result
+	result *Result
+	err    error
+	// repeat is the call's position among the calls to resend in the next session. It is nil unless err is errNotBegun.
+	repeat    *repeat
 	done      bool
 	abandoned bool
 }
@@ -129,9 +130,9 @@ func (c *Client) newWaiter() *waiter {
 	return &waiter{pool: &c.waiters, ready: make(chan struct{}, 1)}
 }
 
-// free gives a waiter back whose answer was taken.
+// free returns the waiter to its pool. The caller must have finished reading the answer.
 func (w *waiter) free() {
-	if w.progress != nil || w.abandoned { // there may be more in the channel
+	if w.progress != nil || w.abandoned { // w.ready may still be signaled, so w cannot be reused
 		return
 	}
 	w.bind, w.result, w.err, w.done = nil, nil, nil, false
@@ -178,7 +179,8 @@ func (w *waiter) wake() {
 	}
 }
 
-// wait waits for the end of a request. It returns the error that it ended in.
+// wait blocks until the request or ctx has ended, and returns the error of either. Meanwhile it passes progressive results
+// to w.progress.
 func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, of wamp.MessageType) error {
 	canceled := ctx.Done()
 	for {
@@ -191,7 +193,7 @@ func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, of wamp.Messa
 				if w.cancel(s, id, of) {
 					return ctx.Err()
 				}
-				canceled = nil // the answer is here
+				canceled = nil // too late to cancel: the answer has arrived
 				continue
 			}
 		}
@@ -209,9 +211,9 @@ func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, of wamp.Messa
 	}
 }
 
-// cancel ends the wait for an answer that has not come.
+// cancel abandons the request, and sends CANCEL if it is a call. It returns false if the answer has already arrived.
 func (w *waiter) cancel(s *session, id wamp.ID, of wamp.MessageType) bool {
-	if of == wamp.Register || of == wamp.Subscribe { // the answer is needed to undo it
+	if of == wamp.Register || of == wamp.Subscribe { // keep the request open: undoing it needs the id in the answer
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.abandoned = !w.done
@@ -230,7 +232,8 @@ func (s *session) cancel(call wamp.ID) {
 	s.send(&wamp.Message{Type: wamp.Cancel, Request: call, Dict: wamp.MustDict(s.format, map[string]any{"mode": "killnowait"})})
 }
 
-// ask makes a request and waits for its answer. Requests that no router has begun are made again.
+// roundTrip sends a request and waits for its answer. If the session ends before the router has begun the request, it sends
+// the request again in the next session.
 func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
 	for {
 		s, err := c.sessionFor(ctx, ctx, o, what)
@@ -244,7 +247,8 @@ func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*ses
 	}
 }
 
-// ask is that of the client, in this session alone.
+// roundTrip sends a request in this session and waits for its answer. Unlike Client.roundTrip, it does not retry in the next
+// session.
 func (s *session) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
 	var w *waiter
 	if what.progress == nil {
@@ -271,7 +275,8 @@ func (s *session) ask(ctx context.Context, o order, what *content, bind func(*se
 	return w, nil
 }
 
-// ship encodes a request and sends it.
+// encodeAndSend sends a request in this session and returns its request id. r receives the answer, and is nil if none is
+// expected.
 func (s *session) ship(ctx context.Context, o order, what *content, r receiver) (id wamp.ID, err error) {
 	if what.repeat != nil {
 		return s.shipRepeat(ctx, o, what, r)
@@ -282,7 +287,8 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 	if s.format != wamp.JSON && !utf8.ValidString(o.uri) { // the router would end the session; JSON replaces such bytes
 		return 0, &Error{URI: wamp.ErrInvalidURI, Args: []any{"the URI is not valid UTF-8"}}
 	}
-	if s.conn.Full() && o.uri != takeLease && o.uri != contract.RenewTokenProcedure { // a stream may keep it full for longer than these last
+	// Lease and token renewals do not wait for room: a stream may keep the send queue full until the lease or token expires.
+	if s.conn.Full() && o.uri != takeLease && o.uri != contract.RenewTokenProcedure {
 		if err := s.conn.WaitRoom(ctx); err != nil {
 			return 0, s.refused(err)
 		}
@@ -314,7 +320,7 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 	return s.request(b, r)
 }
 
-// dict encodes the options of a message.
+// encodeOptions encodes the options of a message. It converts a time.Duration timeout to the router's unit.
 func (s *session) dict(options Options) (wamp.Dict, error) {
 	if d, ok := options["timeout"].(time.Duration); ok {
 		options = maps.Clone(options)
@@ -323,31 +329,32 @@ func (s *session) dict(options Options) (wamp.Dict, error) {
 	return wamp.NewDict(s.format, options)
 }
 
-// async is a call that nobody waits for.
+// asyncCall is the state of a call made with Client.Go, whose outcome is passed to a callback.
 type async struct {
 	c         *Client
 	ctx       context.Context
 	then      func(*Result, error)
 	procedure string
 	what      content
-	watch     *watch // nil: ctx never ends
+	watch     *watch // nil if ctx can never be canceled
 	result    *Result
 	err       error
-	// payload has the encoded arguments, in buffer where they fit.
+	// payload holds the encoded arguments. The positional arguments are stored in buffer, which later calls reuse.
 	payload wamp.Payload
 	buffer  []byte
 }
 
 var asyncs = sync.Pool{New: func() any { return &async{buffer: make([]byte, 0, 64)} }}
 
-// freeze copies what a repeat needs, since the program may modify the arguments once Go has returned.
+// copyArguments encodes the arguments and clones the options. The call may have to be resent after Go has returned, when the
+// program is free to modify them.
 func (a *async) freeze() (err error) {
 	a.payload, a.buffer, err = a.what.payload(a.c.cfg.Serialization, a.buffer)
 	a.what = content{encoded: &a.payload, options: maps.Clone(a.what.options), policy: a.what.policy}
 	return err
 }
 
-// watch cancels a call when its context ends.
+// cancelWatch cancels an asynchronous call when the call's context ends.
 type watch struct {
 	s    *session
 	id   wamp.ID
@@ -367,7 +374,7 @@ func (a *async) watched(s *session) {
 	a.watch = w
 }
 
-// start makes the call, where the client is connected.
+// start waits for a session and sends the call. If sending fails, it passes the error to the callback.
 func (a *async) start() {
 	o := order{what: wamp.Call, uri: a.procedure}
 	for {
@@ -376,7 +383,8 @@ func (a *async) start() {
 			if a.ctx.Done() != nil {
 				a.watched(s)
 			}
-			w := a.watch // the answer may come, and another call begin, before ship returns
+			// Read a.watch now: the answer may arrive, and another call reuse a, before encodeAndSend returns.
+			w := a.watch
 			var id wamp.ID
 			id, err = s.ship(a.ctx, o, &a.what, a)
 			if w != nil {
@@ -426,10 +434,10 @@ func (a *async) answered(s *session, request wamp.ID, m *wamp.Message, err error
 	return s.guard.run(&s.answers, a)
 }
 
-// do ends the call. It gives it back first, for the next one that the application makes in the function.
+// do runs the call's callback. It first returns a to the pool, so that a new call made in the callback can reuse it.
 func (a *async) do() {
 	then, result, err := a.then, a.result, a.err
-	if a.watch == nil && cap(a.buffer) <= mostKept { // a watch may still look at it
+	if a.watch == nil && cap(a.buffer) <= mostKept { // a cancelWatch may still refer to a
 		*a = async{buffer: a.buffer}
 		asyncs.Put(a)
 	}

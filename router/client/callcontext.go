@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// callContext is the context of an invocation. It is a part of that, and has a channel only when somebody asks for it:
-// most handlers do not.
+// callContext is the context that a procedure's handler receives. To save allocations, it is stored inside the Invocation,
+// and creates its channel only when Done is called. Most handlers never call Done.
 type callContext struct {
-	// call has the details of the invocation.
+	// call is the INVOCATION, whose details carry the trace context. Value returns it for callKey.
 	call *Message
 
 	mu   sync.Mutex

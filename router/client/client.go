@@ -33,34 +33,35 @@ const (
 	defaultMessageSize = 16 << 20
 	// parallelRequests is how many registrations and subscriptions are made or ended at once.
 	parallelRequests = 64
-	// onConnectPatience is how long Config.OnConnect can delay a reconnect.
+	// onConnectGrace is how long a running Config.OnConnect can delay the reconnect after its session has ended.
 	onConnectPatience = 5 * time.Second
 )
 
-// Config says how a client connects. Addresses and Realm are needed.
+// Config configures a client's connection. Addresses and Realm are required.
 type Config struct {
-	// Addresses of routers or load balancers are tried in order, each for up to 10 s. If one hangs for 2 s, or for half
-	// of the time that the context has left, the next one is tried beside it. The scheme is ws or wss for WebSocket
-	// ("ws://localhost:8080/ws"), tcp or tcps for RawSocket ("tcp://localhost:8080"), and unix or ws+unix for either
-	// over a Unix socket ("unix:///run/wamp.sock").
+	// Addresses of routers or load balancers are tried in order, each for up to 10 s. If an address hangs for 2 s, or for
+	// half of the context's remaining time, the next address is tried in parallel. The scheme is ws or wss for WebSocket
+	// ("ws://localhost:8080/ws"), tcp or tcps for RawSocket ("tcp://localhost:8080"), and ws+unix or unix for the same
+	// transports over a Unix socket ("unix:///run/wamp.sock").
 	Addresses []string
 	// Spread tries the addresses in a random order, so that clients with the same list use different routers.
 	Spread bool
 	Realm  string
-	// Login proves who the client is. Nil: anonymous.
+	// Login holds the client's credentials. If it is nil, the client joins anonymously.
 	Login *Login
-	// AuthExtra is data for the realm's authenticator, which each log-in sends as authextra. It is copied, and encoded
-	// like arguments. The entries instance, moves, succeeds and repeats_calls are left out with a warning, and those
-	// that Login needs take precedence.
+	// AuthExtra is data for the realm's authenticator, which each log-in sends as authextra. It is copied, and encoded like
+	// call arguments. The reserved keys "instance", "moves", "succeeds" and "repeats_calls" are dropped with a warning. Keys
+	// that Login sets take precedence.
 	AuthExtra map[string]any
 	// Instance names this process among the callees of a service, as authextra.instance. Routers use it
 	// for spec.failover of a WampProcedure and show it in the status. In a pod, use the pod's name.
 	Instance string
-	// TLS is for wss and tcps. Nil verifies the router against the system's certificates.
+	// TLS configures wss and tcps connections. If it is nil, the router's certificate is verified against the system's
+	// roots.
 	TLS *tls.Config
 	// Serialization is wamp.JSON, wamp.MessagePack or wamp.CBOR. Default MessagePack.
 	Serialization wamp.Format
-	// NetDial connects to a network address, in place of net.Dialer: through a proxy, or a tunnel.
+	// NetDial, if set, replaces net.Dialer, for example to connect through a proxy or a tunnel.
 	NetDial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Proxy is the URL of an HTTP proxy, http://[user:password@]host[:port], for all addresses but Unix sockets. The
 	// router's certificate is checked inside the tunnel. NetDial takes precedence.
@@ -69,48 +70,50 @@ type Config struct {
 	// not sent to Proxy. Control characters are refused, and so are Host, Upgrade, Connection, Content-Length,
 	// Transfer-Encoding and Sec-WebSocket-*. All addresses must be for WebSocket.
 	Header http.Header
-	// HeaderFunc is Header for values that change. Its entries replace those of Header with the same name. It is called each
-	// time that the client connects, never concurrently, and with a context that ends after 10 s. The attempts of
-	// RedialAfter share its result. An error, or a refused header, fails that connection.
+	// HeaderFunc returns headers whose values change. They replace the entries of Header with the same name. It is called
+	// each time that the client connects, never concurrently, and with a context that ends after 10 s. Parallel attempts
+	// (see RedialAfter) share its result. An error, or a refused header, fails that connection.
 	HeaderFunc func(ctx context.Context) (http.Header, error)
 	// MaxBackoff is the longest time between two attempts to connect again. Default 10 s.
 	MaxBackoff time.Duration
-	// RedialAfter is how long an attempt to connect may hang before another one begins beside it. The first that
-	// succeeds is used. Default 500 ms. The further attempt goes to the next address if Spread or RedialAfter is set, and
-	// otherwise to the same one, so that a slow address keeps its precedence.
+	// RedialAfter is how long a connection attempt may hang before another attempt starts in parallel. The first to succeed
+	// is used. Default 500 ms. The new attempt goes to the next address if Spread or RedialAfter is set. Otherwise it goes
+	// to the same address, so that a slow address is still preferred to later ones.
 	RedialAfter time.Duration
-	// SilenceTimeout is how long a router may send nothing, despite a ping, while the client waits for an answer or
-	// has a registration, and at any time in a [Service]. The client then connects again. The time that connecting took is
-	// added, for slow lines.
-	// The default is 2 s at routers that announce heartbeats in WELCOME, as those of this project do.
-	// At other routers, and with a negative value, only KeepAlive applies.
+	// SilenceTimeout is how long a router may send nothing, despite a ping, before the client reconnects. It applies while
+	// the client waits for an answer or has a registration, and always in a [Service]. The time that connecting took is
+	// added, to allow for slow networks. The default is 2 s for routers that announce heartbeats in WELCOME, as this
+	// project's do. For other routers there is no default. Without a timeout, or with a negative value, only KeepAlive
+	// applies.
 	SilenceTimeout time.Duration
 	// KeepAlive is the time between pings on an idle connection. After three times that without any input,
 	// the client connects again. Default 10 s; a negative value disables these pings.
 	KeepAlive time.Duration
-	// MaxMessageSize is the size in bytes of the largest message that the client sends. A larger call, event
-	// or result fails alone. Default 16 MiB. If the router announces a lower limit in WELCOME, that one applies.
+	// MaxMessageSize is the size in bytes of the largest message that the client sends. A larger call, event or result fails
+	// without affecting the connection. Default 16 MiB. If the router announces a lower limit in WELCOME, the lower limit
+	// applies.
 	MaxMessageSize int
 
-	// OnConnect is called after each connection, the first included, when registrations and subscriptions
-	// are in place again. The client waits for it, so it must not call Close; nor must OnError.
-	// If the session ends meanwhile, the client connects again after at most 5 s. Calls of OnConnect never overlap.
-	// The calls that a move repeats wait up to a second for it, and so do later calls of the same procedures from other goroutines.
+	// OnConnect is called after each connection, including the first, once registrations and subscriptions are restored. The
+	// client waits for OnConnect and OnError, so neither may call Close. If the session ends while OnConnect runs, the
+	// client reconnects after at most 5 s. Calls of OnConnect never overlap. After the client has left a stopping router,
+	// the calls that it resends wait up to a second for OnConnect to return. So do later calls of the same procedures from
+	// other goroutines.
 	OnConnect func(Session)
-	// OnError is called with what goes wrong while nobody waits for it: a connection was lost, or could not be made
-	// again; a registration was not restored yet. The client goes on trying.
+	// OnError is called with background errors, which no method can return: for example a lost connection, a failed
+	// reconnect, or a registration that could not be restored. The client keeps retrying.
 	OnError func(error)
 
 	// Tracer records calls, publications and handlers as spans. Without one, a handler's context only passes its trace on.
 	Tracer Tracer
 }
 
-// prepare checks and converts the settings that each connection needs.
+// prepare validates Proxy, AuthExtra and Header. It derives NetDial from Proxy, and replaces the other two with copies.
 func (cfg *Config) prepare() error {
 	return errors.Join(cfg.applyProxy(), cfg.copyAuthExtra(), cfg.copyHeader())
 }
 
-// Session is what the router says of a connection.
+// Session describes a WAMP session: the router's address, and the id and identity that the router assigned in WELCOME.
 type Session struct {
 	ID               uint64
 	Address          string
@@ -120,14 +123,15 @@ type Session struct {
 	extra *wamp.Dict // a pointer, so that a Session is comparable
 }
 
-// Client is connected to a router of a realm, or connects to the next.
+// Client is a connection to a WAMP realm. It reconnects automatically when its session ends.
 type Client struct {
 	cfg Config
-	// overtakes reports whether a slow attempt to connect is overtaken at the next address.
+	// redialsNext is true if a hanging connection attempt is raced against the next address, rather than against the same
+	// address. See Config.RedialAfter.
 	overtakes bool
-	// watchesIdle reports whether Config.SilenceTimeout also applies while the client is idle, as in a Service.
+	// watchesIdle is true if Config.SilenceTimeout also applies while the client is idle, as in a Service.
 	watchesIdle bool
-	// logsRetries reports whether Config.OnError is the default of a Service, which writes to the log.
+	// logsRetries is true if Config.OnError is a Service's default function, which logs the error.
 	logsRetries bool
 	ctx         context.Context // ends with Close
 	stop        context.CancelFunc
@@ -136,26 +140,27 @@ type Client struct {
 	waiters     sync.Pool
 	// registrations counts the calls of Register.
 	registrations atomic.Uint64
-	// jobFailed is set from the failure of a Service's job until the next request about the lease reports it.
+	// jobFailed is set when a Service's job fails. The next lease request reports the failure to the router and clears it.
 	jobFailed atomic.Bool
-	// progress is that of the loops over Service.Events, which requests about the lease report.
+	// progress records how far the Service.Events loops have read. Lease requests report it to the router.
 	progress readingProgress
-	// loginMu is held while the program is asked for a ticket or headers, which a log-in and a renewal may need at the same time.
-	// The clients of a Service's loops over Events share it with the Service's own client.
+	// loginMu serializes the calls of the program's ticket and header functions, which a log-in and a token renewal may need
+	// at the same time. A Service shares the mutex with the clients that Service.Events creates.
 	loginMu *sync.Mutex
-	// onConnectTurn is full while Config.OnConnect runs.
+	// onConnectLock is a mutex that is held while Config.OnConnect runs.
 	onConnectTurn chan struct{}
 
 	mu       sync.Mutex
-	changed  chan struct{} // closed when there is another session
+	changed  chan struct{} // closed and replaced when a session becomes current
 	sessions map[*session]struct{}
 	kept     map[*binding]struct{}
-	follows  bool // Follow was called
+	follows  bool // true once Follow has been called
 }
 
 var errNoAddress = errors.New("no address to connect to")
 
-// Dial connects to the first of the addresses where the client is admitted. The context is for this alone.
+// Dial connects to the first of cfg.Addresses that admits the client. ctx limits only this first connection, not the life of
+// the client.
 func Dial(ctx context.Context, cfg Config) (*Client, error) {
 	if len(cfg.Addresses) == 0 {
 		return nil, errNoAddress
@@ -203,7 +208,7 @@ func newClient(cfg Config) *Client {
 	return c
 }
 
-// joinAny tries each address once.
+// joinAny tries each address once, and returns the first session that opens. If none does, it returns all errors.
 func (c *Client) joinAny(ctx context.Context) (*session, error) {
 	var failed []error
 	for i := range c.cfg.Addresses {
@@ -219,7 +224,8 @@ func (c *Client) joinAny(ctx context.Context) (*session, error) {
 	return nil, errors.Join(failed...)
 }
 
-// connectAndRun is run for a client that has no session yet. It waits for the routers.
+// connectAndRun retries with a back-off until the first session is open, and then keeps the client connected until it is
+// closed.
 func (c *Client) connectAndRun() {
 	retries := retryLog{client: c, subject: "connection"}
 	for backoff := leastBackoff; ; backoff = min(2*backoff, c.cfg.MaxBackoff) {
@@ -247,7 +253,7 @@ func (c *Client) Session() Session {
 	return Session{}
 }
 
-// joined returns the session that requests go to, and waits for one while there is none.
+// awaitSession returns the current session, in which new requests are sent. It blocks while the client is not connected.
 func (c *Client) joined(ctx context.Context) (*session, error) {
 	if s := c.live.Load(); s != nil {
 		return s, nil
@@ -269,7 +275,7 @@ func (c *Client) joined(ctx context.Context) (*session, error) {
 	}
 }
 
-// use makes requests go to a session.
+// setCurrent makes s the session for new requests, and wakes the goroutines in awaitSession.
 func (c *Client) use(s *session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -278,10 +284,11 @@ func (c *Client) use(s *session) {
 	c.changed = make(chan struct{})
 }
 
-// lose makes requests wait for another session.
+// clearCurrent unsets the current session if it is s, so that new requests wait for the next session.
 func (c *Client) lose(s *session) { c.live.CompareAndSwap(s, nil) }
 
-// run keeps the client connected, beginning with a session.
+// run keeps the client connected until it is closed. It restores the registrations and subscriptions in each session,
+// starting with s, and opens a new session when one ends.
 func (c *Client) run(s *session) {
 	backoff := leastBackoff
 	for {
@@ -307,7 +314,8 @@ func (c *Client) run(s *session) {
 			backoff = leastBackoff
 		}
 		wait := jittered(backoff)
-		if s.dismissed() { // the router has chosen the moment, and sends its clients away a few at a time
+		// No jitter is needed: a stopping router already staggers the disconnection of its clients.
+		if s.dismissed() {
 			wait = 0
 		}
 		at := s.at
@@ -340,7 +348,7 @@ func (c *Client) report(err error) {
 // jittered returns a random time between half of a back-off and all of it.
 func jittered(backoff time.Duration) time.Duration { return backoff/2 + rand.N(backoff/2+1) }
 
-// pause reports false when the context ended meanwhile.
+// pause sleeps for d. It returns false if ctx ends first.
 func pause(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -352,7 +360,8 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// restore puts registrations and subscriptions in place, for as long as the session is there.
+// restore establishes the client's registrations and subscriptions in s, and then runs Config.OnConnect. It retries with a
+// back-off until it succeeds or s ends.
 func (c *Client) restore(s *session) {
 	backoff := leastBackoff
 	retries := retryLog{client: c, subject: "registrations and subscriptions"}
@@ -378,8 +387,8 @@ func (c *Client) restore(s *session) {
 	}
 }
 
-// runOnConnect calls Config.OnConnect and waits for it. The wait is limited once the session has ended, because a request
-// of that function then waits for the next session.
+// runOnConnect calls Config.OnConnect and waits for it to return. Once s has ended, it waits only for onConnectGrace: a
+// request made by OnConnect then needs the next session, so an unlimited wait would deadlock.
 func (c *Client) runOnConnect(s *session) {
 	select {
 	case c.onConnectTurn <- struct{}{}:
@@ -399,14 +408,16 @@ func (c *Client) runOnConnect(s *session) {
 	}
 }
 
-// restoreAll returns one of the errors.
+// restoreAll makes one attempt to establish each registration and subscription in s. If any fail, it returns one of their
+// errors.
 func (c *Client) restoreAll(s *session) error {
 	all := c.bindings()
 	return inParallel(len(all), func(i int) error {
 		b := all[i]
 		err := b.ensure(s.ctx, s)
 		on, _, _ := b.place()
-		// Until a binding has been in place, its Register or Subscribe is still asking, and returns a refusal itself.
+		// Ignore a binding that has never been established: its Register or Subscribe call is still running, and returns the
+		// error itself.
 		if err != nil && on != nil {
 			return fmt.Errorf("%s of %s is not restored yet: %w", b.what, b.uri, err)
 		}
@@ -437,7 +448,7 @@ func inParallel(n int, request func(i int) error) error {
 	return cmp.Or(failures...)
 }
 
-// Shutdown ends the registrations, waits until the calls that have come are answered, or the context ends, and closes the
+// Shutdown unregisters all procedures, waits until the running invocations are answered or ctx ends, and then closes the
 // client.
 func (c *Client) Shutdown(ctx context.Context) error {
 	err := c.stopServing(ctx)
@@ -451,7 +462,7 @@ func (c *Client) stopServing(ctx context.Context) error {
 	err := inParallel(len(registered), func(i int) error {
 		err := registered[i].release(ctx)
 		if errors.Is(err, &Error{URI: wamp.ErrNoSuchRegistration}) {
-			return nil // the router has just ended it
+			return nil // the router has just revoked the registration
 		}
 		return err
 	})
@@ -459,7 +470,8 @@ func (c *Client) stopServing(ctx context.Context) error {
 		return err
 	}
 	c.mu.Lock()
-	sessions := slices.Collect(maps.Keys(c.sessions)) // a session that has moved may still have invocations
+	// Include replaced sessions at a stopping router, which may still have running invocations.
+	sessions := slices.Collect(maps.Keys(c.sessions))
 	c.mu.Unlock()
 	for _, s := range sessions {
 		if err := s.quiet(ctx); err != nil {
@@ -469,7 +481,8 @@ func (c *Client) stopServing(ctx context.Context) error {
 	return nil
 }
 
-// abandonRequests ends the open requests before Close, which would wait for those of OnConnect and OnActive.
+// abandonRequests leaves all sessions, so that their open requests fail. Close alone would first wait for the OnConnect and
+// OnActive callbacks, which may be blocked in such requests.
 func (c *Client) abandonRequests() {
 	c.mu.Lock()
 	c.stop()
@@ -481,9 +494,9 @@ func (c *Client) abandonRequests() {
 	}
 }
 
-// Close ends the session and everything in it. What waits for an answer ends with [ErrClosed].
+// Close ends the session with its registrations and subscriptions. Open requests fail with [ErrClosed].
 func (c *Client) Close() {
-	c.mu.Lock() // OnActive adds to running under the lock
+	c.mu.Lock() // OnActive checks c.ctx and adds to c.running under this lock
 	c.stop()
 	c.mu.Unlock()
 	c.running.Wait()

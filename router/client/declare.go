@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	// revokedPause follows the revocation of a procedure or subscription of a Service.
+	// revokedPause is how long a Service waits before it requests a revoked registration or subscription again.
 	revokedPause = time.Second
-	// maxBindBackoff is the longest pause before a refused one is requested again.
+	// maxBindBackoff is the longest pause before a refused registration or subscription is requested again.
 	maxBindBackoff = 5 * time.Second
 )
 
-// declaration is a procedure or subscription of a Service.
+// declaration is a procedure or subscription that a Service keeps registered or subscribed while it runs.
 type declaration struct {
-	// name is for errors: "procedure com.example.add".
+	// name describes the declaration in error messages, such as "procedure com.example.add".
 	name string
-	// bind registers or subscribes.
+	// bind makes one attempt to register the procedure or subscribe to the topic.
 	bind func(ctx context.Context) (*binding, error)
 }
 
-// declare calls add unless the service is running. That is a mistake in the program, like a late route of an HTTP server.
+// declare calls add with s.mu held. It panics if Run has been called, because a late declaration is a programming error.
 func (s *Service) declare(add func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -37,9 +37,9 @@ func (s *Service) declare(add func()) {
 	add()
 }
 
-// Procedure declares a procedure. An error of the handler fails that call alone, and is logged unless it is an [*Error].
-// Arguments that do not decode are logged at most every 10 s.
-// The jobs take the lease of the first procedure that belongs to a WampService, and wait while that one is refused.
+// Procedure declares a procedure. An error of the handler fails only that call, and is logged unless it is an [*Error].
+// Arguments that do not decode are logged at most every 10 s. The service's jobs use the lease of the first procedure that
+// belongs to a WampService, and do not run while the router refuses that procedure's registration.
 func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOptions) {
 	var all Options
 	for _, o := range options {
@@ -68,8 +68,8 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 	})
 }
 
-// serviceHandler adds the invocation to a handler's context, runs the hooks, and logs the errors that neither they nor
-// the handler have chosen as the answer.
+// serviceHandler wraps handler for a Service. The wrapper adds the invocation to the context, runs the hooks, and logs each
+// error except an *Error that the handler or a hook returns deliberately.
 func (s *Service) serviceHandler(handler Handler) Handler {
 	var refused refusalLog
 	return func(ctx context.Context, call *Invocation) (any, error) {
@@ -90,14 +90,14 @@ func (s *Service) serviceHandler(handler Handler) Handler {
 	}
 }
 
-// Subscribe declares a subscription, as of [Client.Subscribe].
+// Subscribe declares a subscription, which Run establishes. See [Client.Subscribe].
 func (s *Service) Subscribe(topic string, handler func(*Event), options ...SubscribeOptions) {
 	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
 		return s.client.subscribe(ctx, &Subscription{handler: handler, hooks: s.hooks}, topic, []Options{all})
 	})
 }
 
-// Follow declares a subscription that resumes from the topic's history, as of [Client.Follow].
+// Follow declares a subscription that resumes from the topic's history after a reconnect. See [Client.Follow].
 func (s *Service) Follow(topic string, handler func(*Event), onGap func(), options ...SubscribeOptions) {
 	followed := false
 	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
@@ -105,7 +105,8 @@ func (s *Service) Follow(topic string, handler func(*Event), onGap func(), optio
 		if err != nil {
 			return nil, err
 		}
-		if followed { // the subscription was revoked, and its position is gone
+		// The previous subscription was revoked and its position in the history is lost, so report a gap.
+		if followed {
 			sub.queue.Lock()
 			defer sub.queue.Unlock()
 			sub.queueGap()
@@ -135,8 +136,8 @@ func (s *Service) declareSubscription(topic string, options []SubscribeOptions, 
 	})
 }
 
-// bindAll starts watchers that put all declarations in place and keep them there, the subscriptions first. They close
-// ready when all are in place, and call fail for a declaration that is invalid.
+// bindAll starts a goroutine for each declaration, which subscribes or registers it and restores it after a revocation.
+// Subscriptions come first. s.ready is closed once all are established, and fail is called for an invalid declaration.
 //
 // bindAll returns when each procedure is registered or has been refused once, or ctx has ended. A refused procedure must
 // not keep the jobs from running: the routers may make this instance active without it.
@@ -172,7 +173,8 @@ func (s *Service) bindAll(ctx context.Context, fail context.CancelCauseFunc, wat
 	})
 }
 
-// keepBound puts a declaration in place again each time that the router revokes it, until ctx ends or that fails.
+// keepBound registers or subscribes d again each time that the router revokes it. It returns when ctx ends, the client ends
+// the binding, or a request fails permanently.
 func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) error {
 	for {
 		select {
@@ -194,7 +196,8 @@ func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) erro
 	}
 }
 
-// bindWithRetries requests a declaration until it is in place. It calls refused after each refusal that can end.
+// bindWithRetries registers or subscribes d, and retries with a back-off after each temporary refusal. It calls refused
+// before each retry.
 func (s *Service) bindWithRetries(ctx context.Context, d declaration, retries *retryLog, refused func()) (*binding, error) {
 	for backoff := leastBackoff; ; backoff = min(2*backoff, maxBindBackoff) {
 		b, err := d.bind(ctx)

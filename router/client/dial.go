@@ -19,13 +19,14 @@ import (
 // dialed is the result of one attempt to connect.
 type dialed struct {
 	conn  transport.Conn
-	stats *transport.Stats // of this connection alone
+	stats *transport.Stats // traffic counters of this connection only
 	at    int              // index in Config.Addresses
 	took  time.Duration
 	err   error
 }
 
-// headStart is how long an address keeps its precedence over the next one, in a client that does not overtake.
+// headStart is how long an address may hang before the next address is tried in parallel. It does not apply if
+// Client.redialsNext is set.
 const headStart = 2 * time.Second
 
 // headStartWithin returns headStart, or half of the time that ctx has left if that is shorter.
@@ -37,12 +38,13 @@ func headStartWithin(ctx context.Context) time.Duration {
 	return min(headStart, time.Until(deadline)/2)
 }
 
-// dial connects to the address with the index first. While that attempt hangs it begins others, and returns the first that
-// succeeds. A client that overtakes sends them to the following addresses. Any other client repeats the attempt at the same
-// address, where a load balancer can choose another router, and tries each following address after a head start. No attempt
-// is given up early, so a slow line connects too.
+// dial connects to Config.Addresses[first]. While that attempt hangs, it starts parallel attempts, and returns the first to
+// succeed. With c.redialsNext, they go to the following addresses. Otherwise dial tries the same address again, where a load
+// balancer can choose another router, and tries each following address only after headStart. No attempt is canceled before
+// dialTimeout, so a slow network connects too.
 func (c *Client) dial(ctx context.Context, first int) dialed {
-	header, err := c.handshakeHeader(ctx) // first, so that a slow function does not look like a slow address
+	// Get the headers before the timers start, so that a slow HeaderFunc does not look like a slow address.
+	header, err := c.handshakeHeader(ctx)
 	if err != nil {
 		return dialed{at: first, err: err}
 	}
@@ -70,7 +72,7 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 		})
 	}
 
-	// latest is the last address that was begun, and fallback fires when its head start is over.
+	// latest is the index of the address that was added last. fallback fires when it is time to try the next address.
 	latest := first
 	var fallback <-chan time.Time
 	advance := func(to int) {
@@ -86,7 +88,7 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 	delay := c.cfg.RedialAfter
 	redial := time.NewTimer(delay)
 	defer redial.Stop()
-	failures := make([]error, len(c.cfg.Addresses)) // the last one of each address
+	failures := make([]error, len(c.cfg.Addresses)) // the last error of each address
 	for pending > 0 {
 		select {
 		case result := <-results:
@@ -111,7 +113,7 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 			} else {
 				begin(first)
 			}
-			delay += delay / 4 // an overloaded router gets few further connections
+			delay += delay / 4 // back off, to spare an overloaded router
 			redial.Reset(delay)
 		}
 	}
@@ -128,7 +130,8 @@ func (c *Client) dialAddress(ctx context.Context, at int, header http.Header) di
 	return dialed{conn: conn, stats: &dialer.Stats, at: at, took: time.Since(began), err: err}
 }
 
-// mayLackTLS reports whether an address asks for TLS and the peer has hung up, as a router does at a plain port.
+// mayLackTLS reports whether address uses TLS and err shows that the peer closed the connection. A router does that when it
+// receives a TLS handshake on a plaintext port.
 func mayLackTLS(address string, err error) bool {
 	scheme, _, _ := strings.Cut(address, ":")
 	hungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)

@@ -19,10 +19,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/tunnel"
 )
 
-// maxSeconds is the largest value of a variable with a duration.
+// maxSeconds is the largest duration that an environment variable may specify.
 const maxSeconds = 24 * 60 * 60
 
-// ConfigFromEnv returns the configuration that these environment variables describe. An empty one counts as unset.
+// ConfigFromEnv builds a configuration from the following environment variables. An empty variable is treated as unset.
 //
 //	WAMP_ADDRESS          addresses, separated by commas or spaces; default ws://localhost:8080/ws
 //	WAMP_REALM            default realm1
@@ -39,7 +39,7 @@ const maxSeconds = 24 * 60 * 60
 //	WAMP_SILENCE_TIMEOUT  Config.SilenceTimeout in seconds
 //	WAMP_REDIAL_AFTER     Config.RedialAfter in seconds
 //
-// Login and TLS are nil unless a variable asks for them. An error names its variable.
+// Login and TLS are nil unless a variable configures them. An error names the invalid variable.
 func ConfigFromEnv() (Config, error) {
 	host, _ := os.Hostname()
 	cfg := Config{
@@ -93,7 +93,8 @@ func loginFromEnv() (*Login, error) {
 	return nil, fmt.Errorf("WAMP_AUTHMETHOD is %q, and must be anonymous, ticket, wampcra, scram, cryptosign or tls", method)
 }
 
-// warnOfUnusedAuthID warns a client without a Login of WAMP_AUTHID, unless WAMP_AUTHMETHOD shows that this is intended.
+// warnOfUnusedAuthID logs a warning if WAMP_AUTHID is set without any credentials, so that the client joins anonymously. An
+// explicit WAMP_AUTHMETHOD suppresses the warning.
 func warnOfUnusedAuthID() {
 	authID := os.Getenv("WAMP_AUTHID")
 	if authID != "" && os.Getenv("WAMP_AUTHMETHOD") == "" && os.Getenv("WAMP_TICKET_FILE") == "" {
@@ -136,7 +137,8 @@ func cryptosignFromHex(authID, secret string) (*Login, error) {
 	return Cryptosign(authID, ed25519.NewKeyFromSeed(seed)), nil
 }
 
-// readSecret returns the content of the file that a variable names, without its line break.
+// readSecret returns the content of file without trailing line breaks. variable is the environment variable that named the
+// file, for error messages.
 func readSecret(variable, file string) (string, error) {
 	if file == "" {
 		return "", fmt.Errorf("WAMP_AUTHMETHOD=%s needs %s", os.Getenv("WAMP_AUTHMETHOD"), variable)
@@ -181,7 +183,7 @@ func tlsFromEnv() (*tls.Config, error) {
 	return cfg, nil
 }
 
-// secondsFromEnv returns 0 for a variable that is unset.
+// secondsFromEnv parses an environment variable as a positive number of seconds. It returns 0 if the variable is unset.
 func secondsFromEnv(variable string) (time.Duration, error) {
 	text := os.Getenv(variable)
 	if text == "" {

@@ -13,19 +13,19 @@ import (
 )
 
 var (
-	// ErrClosed is the end of what is asked of a client after Close.
+	// ErrClosed is returned by requests that are open when the client is closed, or are made afterwards.
 	ErrClosed = errors.New("the client is closed")
-	// ErrLost is the end of a request whose connection was lost before the answer came. Whether the request was
-	// carried out is not known.
+	// ErrLost is returned by a request whose connection was lost before the answer arrived. The request may or may not have
+	// been executed.
 	ErrLost = errors.New("the connection was lost before the answer came")
-	// ErrNotExecuted matches, with errors.Is, the error of a call that is known not to have been executed, so that any
-	// procedure can be called again. It matches the router's own refusals and the timeout of a call that waited for a
-	// callee, and never the same URI in the error of a callee.
-	// Routers of other products do not mark their refusals.
+	// ErrNotExecuted matches, with errors.Is, the error of a call that certainly was not executed. Such a call is safe to
+	// repeat even if it is not idempotent. ErrNotExecuted matches the router's own refusals, and the timeout of a call that
+	// was still waiting for a callee. It never matches a callee's error with the same URI, nor the refusals of other router
+	// products, which do not mark them.
 	ErrNotExecuted = errors.New("the call was not executed")
 )
 
-// Each of these matches, with errors.Is, an [*Error] with its URI, whether that comes from the router or from a callee.
+// Each of these errors matches, with errors.Is, any [*Error] with the same URI, whether the router or a callee sent it.
 var (
 	ErrNoSuchProcedure        error = &Error{URI: wamp.ErrNoSuchProcedure}
 	ErrNoAvailableCallee      error = &Error{URI: wamp.ErrNoAvailableCallee}
@@ -40,13 +40,16 @@ var (
 	ErrProcedureAlreadyExists error = &Error{URI: wamp.ErrProcedureAlreadyExists}
 )
 
-// errGone is the end of a request that no router has begun: it can be made again.
+// errNotBegun means that the session ended or moved before the router began a request. The request can safely be sent again
+// in the next session.
 var errGone = errors.New("the session is over")
 
-// runtimeError is the URI of errors that have none of their own. Autobahn uses the same.
+// runtimeError is the error URI that a caller receives when a handler returns an ordinary Go error. Autobahn uses the same
+// URI.
 const runtimeError = "wamp.error.runtime_error"
 
-// Error is an error with a URI, which a router or a callee answered. A [Handler] that returns one answers with it.
+// Error is a WAMP error from a router or a callee. A [Handler] can return an *Error to choose the URI and arguments that its
+// caller receives.
 //
 //	var errSoldOut = &client.Error{URI: "com.example.error.sold_out"}
 //	if errors.Is(err, errSoldOut) {
@@ -56,10 +59,11 @@ type Error struct {
 	Kwargs map[string]any
 
 	notExecuted bool
-	// blamesCallee is set if a call has ended in this error, and routers count its URI as a failure of the callee.
-	// A handler that returns such an error has not failed in that way itself.
+	// blamesCallee is true if this client's call failed with this error, and outlier detection counts the URI against a
+	// callee. A handler that returns such an error is only passing it on, so it must not answer with the same URI.
 	blamesCallee bool
-	// noLease is set if a REGISTER has ended in this error, and the session can have no lease of the procedure.
+	// noLease is true if this error refused a REGISTER, and the router stated that the session can hold no lease for the
+	// procedure.
 	noLease bool
 }
 
@@ -75,7 +79,7 @@ func (e *Error) Is(target error) bool {
 	return e.notExecuted && target == ErrNotExecuted
 }
 
-// Error returns the URI with the first argument, where that is a text for people.
+// Error returns the URI, followed by the first argument if that is a non-empty string.
 func (e *Error) Error() string {
 	if len(e.Args) > 0 {
 		if text, ok := e.Args[0].(string); ok && text != "" {
@@ -85,7 +89,7 @@ func (e *Error) Error() string {
 	return e.URI
 }
 
-// newError returns the error that an ERROR or ABORT brought.
+// newError converts an ERROR or ABORT message to a Go error.
 func newError(m *wamp.Message) error {
 	e := &Error{URI: strings.Clone(m.URI)}
 	var err error
@@ -98,7 +102,8 @@ func newError(m *wamp.Message) error {
 	return e
 }
 
-// answerError returns the error of an ERROR in this session.
+// answerError converts an ERROR message to a Go error, and sets the error's flags noLease, blamesCallee and notExecuted. It
+// trusts the not-executed mark only if the session's router has announced that feature.
 func (s *session) answerError(m *wamp.Message) error {
 	err := newError(m)
 	e, ok := errors.AsType[*Error](err)
@@ -117,12 +122,13 @@ func (s *session) answerError(m *wamp.Message) error {
 // blamesCallee reports whether outlier detection counts an answer with this error URI as a failure.
 func blamesCallee(uri string) bool { return uri == wamp.ErrTimeout || uri == wamp.ErrUnavailable }
 
-// timeoutError returns the error of a call whose time is over.
+// timeoutError returns a wamp.error.timeout with the given text, for a timeout that the client itself has detected.
 func timeoutError(text string) *Error {
 	return &Error{URI: wamp.ErrTimeout, Args: []any{text}, blamesCallee: true}
 }
 
-// asCause returns the answer of a handler whose own call has failed with e.
+// asCause wraps e in a wamp.error.runtime_error, with e's URI in the keyword argument "cause". A handler answers with it
+// when its own call has failed with e.
 func (e *Error) asCause() *Error {
 	kwargs := Kwargs{}
 	maps.Copy(kwargs, e.Kwargs)
@@ -136,7 +142,8 @@ type argumentError struct{ error }
 
 func (e argumentError) Unwrap() error { return e.error }
 
-// errPanic is what a caller gets of a panic. The value can hold secrets, so it is only logged.
+// errPanic is the error that a caller receives when the handler panics. The panic's value may contain secrets, so it is only
+// logged.
 var errPanic = errors.New("the handler panicked")
 
 func logPanic(uri string, value any) {

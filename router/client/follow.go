@@ -13,26 +13,28 @@ import (
 
 var errFollowed = errors.New("a client that follows a topic can have no other subscription to it")
 
-// following is the state of a subscription of Follow. It is guarded by Subscription.queue.
+// followState tracks a subscription's position in the event history, for Follow and Service.Events. It is guarded by
+// Subscription.queueMu.
 type following struct {
 	onGap    func()
 	position string
-	sessions int  // in which it was subscribed
-	resuming bool // the router has not confirmed the position yet
-	// overflow is nil except in a subscription of Service.Events. Its handler also gets notices, and the details keep their
-	// positions. When the queue is full, it gets this event as the last one, and overflowed is set.
+	sessions int  // number of sessions that have subscribed so far
+	resuming bool // true until the router confirms that it resumes at position
+	// overflow is a sentinel that the handler receives as its last event when the queue is full; overflowed is then set. It
+	// is non-nil only for Service.Events. In that case the handler also receives the router's history notices, and the
+	// details of events keep their positions.
 	overflow   *Event
 	overflowed bool
-	// onLoss may be nil. It is called as soon as a gap notice with a proven loss arrives.
+	// onLoss, if set, is called as soon as the router reports a gap in which events were certainly lost.
 	onLoss func()
 }
 
-// Follow is Subscribe for events that must not be missed unnoticed. After a reconnect, the handler gets the events
-// that were published meanwhile, each once, if the topic is in the realm's eventHistory. Where events may be
-// missing, onGap is called in their place: the history is too short, there is none, or the handler is too slow.
+// Follow is like Subscribe, but either delivers each event or reports a gap. After a reconnect, the handler receives the
+// events that were published meanwhile, each once, if the topic is in the realm's eventHistory. onGap is called wherever
+// events may be missing: because the history is too short, the topic has no history, or the handler is too slow.
 //
-// The client's own events of a topic with a history are included. The client can have no other subscription to
-// the same topic or pattern.
+// If the topic has a history, the handler also receives the events that this client publishes. The client can have no other
+// subscription to the same topic or pattern.
 func (c *Client) Follow(ctx context.Context, topic string, handler func(*Event), onGap func(), options ...Options) (*Subscription, error) {
 	return c.subscribe(ctx, newFollower(handler, onGap, nil), topic, options)
 }
@@ -43,7 +45,8 @@ func newFollower(handler func(*Event), onGap func(), around hooks) *Subscription
 	return sub
 }
 
-// conflicts reports whether b would share the router's subscription with a following one. Called with c.mu held.
+// conflicts reports whether the client has another subscription to b's topic, and either of the two was made by Follow. The
+// router would give both the same subscription id. c.mu must be held.
 func (c *Client) conflicts(b *binding) bool {
 	if c.follows = c.follows || b.resumeOptions != nil; !c.follows {
 		return false
@@ -53,7 +56,7 @@ func (c *Client) conflicts(b *binding) bool {
 			if b.hasTypedPattern() == other.hasTypedPattern() {
 				return true
 			}
-			// For compatibility, a pair that writes the option in both ways is admitted.
+			// For compatibility, allow the pair if one sets "match" as a string and the other as a Match.
 			slog.Warn("WAMP client has another subscription to a topic that it follows; events may be repeated or missed", "topic", b.uri)
 		}
 	}
@@ -69,7 +72,8 @@ func (sub *Subscription) withPosition() Options {
 	return options
 }
 
-// subscribedAgain is called for each SUBSCRIBED.
+// handleSubscribed updates the state of a Follow subscription on each SUBSCRIBED. After a reconnect without a known
+// position, it reports a gap. With a position, it gives the router confirmWait to confirm the resumption.
 func (sub *Subscription) subscribedAgain() {
 	sub.queue.Lock()
 	defer sub.queue.Unlock()
@@ -84,7 +88,8 @@ func (sub *Subscription) subscribedAgain() {
 	}
 }
 
-// confirmWait is how long the first notice may take after SUBSCRIBED. A router without the history sends none.
+// confirmWait is how long the router may take after SUBSCRIBED to confirm that it resumes from the event history. A router
+// without that history never confirms.
 const confirmWait = 5 * time.Second
 
 func (sub *Subscription) giveUpResuming(session int) {
@@ -99,14 +104,15 @@ func (sub *Subscription) giveUpResuming(session int) {
 	}
 }
 
-// track records the position of an event, and reports whether the handler gets it. Called with queue held.
+// track records e's position in the event history, and queues a gap if events may be missing. It reports whether e should be
+// passed to the handler. sub.queueMu must be held.
 func (sub *Subscription) track(e *Event) bool {
 	f := sub.following
 	if f.overflowed {
 		return false
 	}
 	notice, isNotice := e.details.Str(cursor.NoticeKey)
-	if f.resuming && !isNotice { // the router has ignored the position
+	if f.resuming && !isNotice { // the router ignored the request to resume
 		f.position, notice = "", cursor.Gap
 	}
 	f.resuming = false
@@ -125,7 +131,8 @@ func (sub *Subscription) track(e *Event) bool {
 	return !isNotice || f.overflow != nil
 }
 
-// overflows handles a full queue in a subscription of Service.Events, and reports false for any other. Called with queue held.
+// signalOverflow queues the overflow sentinel for a Service.Events subscription whose queue is full, and returns true. For
+// other subscriptions it returns false. sub.queueMu must be held.
 func (sub *Subscription) overflows() bool {
 	f := sub.following
 	if f == nil || f.overflow == nil {
@@ -137,7 +144,7 @@ func (sub *Subscription) overflows() bool {
 	return true
 }
 
-// queueGap queues a call of onGap, as a nil event. Called with queue held.
+// queueGap queues a nil event, which causes a call of onGap. Consecutive gaps are merged. sub.queueMu must be held.
 func (sub *Subscription) queueGap() {
 	if n := len(sub.events); sub.following != nil && sub.following.onGap != nil && (n == 0 || sub.events[n-1] != nil) {
 		sub.enqueue(nil)

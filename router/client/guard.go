@@ -6,46 +6,51 @@ import (
 )
 
 const (
-	// patience is the time between two looks at the goroutine that reads.
+	// watchdogInterval is the time between two checks for a handler that blocks the reader goroutine.
 	patience = time.Millisecond
-	// still looks in a row that find the same function at work say that it waits; so do stillLate, however late they
-	// come.
+	// A handler is considered blocked when blockedChecks consecutive checks find it still running. If the timer fires late,
+	// which suggests a busy machine, blockedChecksIfLate checks are needed.
 	still, stillLate = 2, 5
-	// manyLooks in a row that find the same kind of function at work make it one that gets goroutines of its own, so that
-	// it can use several processors.
+	// busyChecks is how many consecutive checks must find handlers of one group running before that group's handlers get
+	// their own goroutines, so that they can use several CPUs.
 	manyLooks = 16
-	// leastAway and mostAway are for how many times.
+	// minOffloaded and maxOffloaded bound how many calls of a slow handler run in their own goroutines before the reader
+	// goroutine tries running the handler itself again.
 	leastAway = 1 << 10
 	mostAway  = 1 << 20
 )
 
-// task is a function of the application with what it needs.
+// task is one run of application code: a procedure's handler, or the callback of Client.Go.
 type task interface{ do() }
 
-// guard watches the functions of the application that run on the goroutine that reads. Most return at once, and to
-// hand them to another goroutine would cost more than they do. When one does not return, another goroutine goes on
-// reading, and functions of its kind get goroutines of their own from then on.
+// slowHandlerWatchdog detects handlers and callbacks that block the goroutine that reads the connection. They run on that
+// goroutine because most return at once, and starting a goroutine would cost more than running them. When a handler blocks,
+// another goroutine takes over reading, and the next handlers of its group get their own goroutines.
 type guard struct {
-	turn    atomic.Uint64 // odd while a function runs
+	// sequence is incremented before and after each handler on the reader goroutine, so it is odd while one runs.
+	turn    atomic.Uint64
 	kind    atomic.Pointer[kind]
-	watched atomic.Bool // the timer runs
+	watched atomic.Bool // true while the timer is running
 	timer   *time.Timer
-	seen    uint64 // at the last look
+	seen    uint64 // the value of sequence at the last check
 	at      time.Time
-	same    int // looks in a row that found the same function at work
-	looks   int // the same of something of the same kind
+	same    int // consecutive checks that found the same handler call running
+	looks   int // consecutive checks that found a handler of the same group running
 	last    *kind
-	read    func() // goes on reading
-	flush   func() // has the connection's writer write what was left to the goroutine that reads
+	read    func() // takes over reading the connection
+	// flush makes the connection's writer send the messages that were left for the reader goroutine to write.
+	flush func()
 }
 
-// kind is what functions have in common: the procedure, as a rule.
+// handlerGroup records whether related handlers have been slow and need their own goroutines. Each registration has one
+// group, and each session has one for the callbacks of Client.Go.
 type kind struct {
-	away atomic.Int64 // how many of the next ones get a goroutine of their own
-	slow atomic.Int64 // how many that were the last time
+	away atomic.Int64 // how many more handler calls get their own goroutine
+	// lastOffloaded is the value that remaining last started from. It grows fourfold while the handlers stay slow.
+	slow atomic.Int64
 }
 
-// apart reports whether the next function is to have a goroutine of its own.
+// shouldOffload reports whether the group's next handler call gets its own goroutine, and if so decrements k.remaining.
 func (k *kind) apart() bool { return k.away.Load() > 0 && k.away.Add(-1) >= 0 }
 
 func (k *kind) send() {
@@ -61,12 +66,13 @@ func newGuard(read, flush func()) *guard {
 	return g
 }
 
-// busy reports whether a function runs on the goroutine that reads.
+// busy reports whether a handler or callback is running on the reader goroutine.
 func (g *guard) busy() bool { return g.turn.Load()&1 == 1 }
 
-// run runs a function on the goroutine that reads, and reports whether that goroutine still is the one that reads.
+// run runs t on the calling goroutine, which must be the connection's reader. It returns false if t was so slow that another
+// goroutine has taken over reading.
 func (g *guard) run(k *kind, t task) bool {
-	if g.kind.Load() != k { // a look costs less than a store
+	if g.kind.Load() != k { // an atomic load is cheaper than a store
 		g.kind.Store(k)
 	}
 	turn := g.turn.Add(1)
@@ -84,7 +90,8 @@ func (g *guard) run(k *kind, t task) bool {
 	return true
 }
 
-// look is called by the timer, in a goroutine of its own.
+// check runs on each tick of the timer, in its own goroutine. If a handler blocks the reader goroutine, check takes over
+// reading. It lets the timer stop when no handler has run since the last tick.
 func (g *guard) look() {
 	now, k := g.turn.Load(), g.kind.Load()
 	running := now&1 == 1
@@ -96,7 +103,7 @@ func (g *guard) look() {
 	} else {
 		g.same = 0
 	}
-	// A look that comes late says that this machine is busy, not that the function waits.
+	// A late tick means that the machine is busy, not that the handler is blocked.
 	last := g.at
 	g.at = time.Now()
 	late := g.at.Sub(last) > 3*patience
@@ -123,7 +130,8 @@ func (g *guard) look() {
 		return
 	}
 	g.watched.Store(false)
-	if g.turn.Load() != now && g.watched.CompareAndSwap(false, true) { // a function began before it could see that nobody watches
+	// A handler has just started, and may have seen armed still set, so restart the timer on its behalf.
+	if g.turn.Load() != now && g.watched.CompareAndSwap(false, true) {
 		g.timer.Reset(patience)
 	}
 }

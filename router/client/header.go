@@ -13,10 +13,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/redact"
 )
 
-// reservedHeaders belong to the WebSocket handshake or would give it a body. So do those that begin with Sec-WebSocket-.
+// reservedHeaders lists the headers that a program may not set, because they are part of the WebSocket handshake or would
+// give it a body. Headers that begin with Sec-WebSocket- are reserved too.
 var reservedHeaders = []string{"host", "upgrade", "connection", "content-length", "transfer-encoding"}
 
-// copyHeader replaces Header by a checked copy. It refuses addresses to which headers cannot be sent.
+// copyHeader replaces cfg.Header with a validated copy. It returns an error if headers are configured and an address is not
+// a WebSocket URL.
 func (cfg *Config) copyHeader() error {
 	header, err := checkedHeader(cfg.Header)
 	if err != nil {
@@ -35,7 +37,8 @@ func (cfg *Config) copyHeader() error {
 	return nil
 }
 
-// handshakeHeader returns the program's headers for the next connection.
+// handshakeHeader returns the headers for the next WebSocket handshake: Config.Header, merged with the result of
+// Config.HeaderFunc.
 func (c *Client) handshakeHeader(ctx context.Context) (http.Header, error) {
 	if c.cfg.HeaderFunc == nil {
 		return c.cfg.Header, nil
@@ -57,7 +60,8 @@ func (c *Client) handshakeHeader(ctx context.Context) (http.Header, error) {
 	return header, nil
 }
 
-// checkedHeader returns a copy with canonical names. Its errors quote no value, since values are often secret.
+// checkedHeader validates header and returns a copy with canonical names. Its errors quote no header value, since values are
+// often secret.
 func checkedHeader(header http.Header) (http.Header, error) {
 	checked := http.Header{}
 	for _, name := range slices.Sorted(maps.Keys(header)) {
@@ -79,7 +83,7 @@ func checkHeaderName(name string) error {
 		return errors.New("a header has an empty name")
 	}
 	if at := strings.IndexFunc(name, isOutsideToken); at >= 0 {
-		// The rest may be a value, as in "Authorization: Bearer …".
+		// Quote only the valid prefix. The rest may be a secret, as in "Authorization: Bearer …".
 		return fmt.Errorf("a header's name has an invalid character after %q", name[:at])
 	}
 	lower := strings.ToLower(name)

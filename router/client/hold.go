@@ -12,35 +12,39 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A callee may rely on what a session does first: its registrations, its subscriptions and OnConnect. So after a move, the
-// repeats wait for these. Later calls of the same procedures wait behind the repeats, unless OnConnect makes them. All
-// other requests pass, since OnConnect may depend on them. A call that cannot wait any longer releases itself and all earlier
-// ones, which keeps their order.
+// When the client moves away from a stopping router, it resends the calls that reached no callee; these are the repeats. A
+// callee may rely on the setup of its caller's session: registrations, subscriptions and OnConnect. So the repeats wait
+// until the new session is set up. Later calls of the same procedures wait behind the repeats, unless OnConnect makes them.
+// Other requests are not delayed, since OnConnect may depend on them. A call whose deadline allows no more waiting releases
+// itself and all earlier calls, which preserves their order.
 //
-// The repeats from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to
-// their procedure. Such a call releases the repeats and follows them: it neither waits for OnConnect nor overtakes them.
+// Routers before 0.10.0 do not report the URI prefix of a repeat's procedure, so the client assumes the empty prefix. A
+// later call of another URI may then belong to the same procedure or not. Such a call releases all repeats and is sent after
+// them: it neither waits for OnConnect nor overtakes them.
 
 const (
-	// maxHold is how long the repeats of a move wait at most.
+	// maxHold is the longest time for which resent calls wait for the setup of the new session.
 	maxHold = time.Second
-	// holdShare is the inverse of the part of its remaining time that a call waits at most.
+	// holdDivisor limits the wait for the new session's setup to 1/holdDivisor of the time until a call's deadline.
 	holdShare = 4
 )
 
-// hold delays the repeats in the session that follows a move.
+// repeatGate delays the calls that are resent after leaving a stopping router, until the new session has restored its
+// registrations and subscriptions and has run OnConnect.
 type hold struct {
-	// uris and prefixes have the procedures of the repeats. They do not change once listed is closed.
+	// uris and prefixes identify the procedures of the delayed calls. They do not change once listed is closed.
 	uris     map[string]bool
 	prefixes []string
 	listed   chan struct{}
 
 	mu      sync.Mutex
 	changed sync.Cond
-	// released is the highest request id of the old session whose repeat may be sent. It never decreases.
+	// released is a request id of the old session: calls up to this id may be resent. It never decreases.
 	released wamp.ID
 }
 
-// holdAfter returns the hold for the session that follows old, or nil if its repeats have nothing to wait for.
+// newRepeatGate returns the gate for the session that replaces old. It returns nil if old did not move to another router, or
+// if the new session needs no setup.
 func (c *Client) holdAfter(old *session) *hold {
 	old.mu.Lock()
 	moved := old.moved
@@ -54,7 +58,7 @@ func (c *Client) holdAfter(old *session) *hold {
 	return h
 }
 
-// list records the procedures of the repeats. It is called once.
+// setProcedures records the URIs and prefixes of the calls to resend, and closes h.listed. It must be called only once.
 func (h *hold) list(repeats []*repeat) {
 	for _, r := range repeats {
 		h.uris[r.uri] = true
@@ -65,17 +69,17 @@ func (h *hold) list(repeats []*repeat) {
 	close(h.listed)
 }
 
-// covers reports whether a call of a URI may be for the procedure of a repeat.
+// covers reports whether uri may belong to the same procedure as one of the delayed calls.
 func (h *hold) covers(uri string) bool {
 	return h.uris[uri] || slices.ContainsFunc(h.prefixes, func(prefix string) bool { return strings.HasPrefix(uri, prefix) })
 }
 
-// mayBeUnrelated reports whether the empty prefix covers a URI that no repeat has.
+// mayBeUnrelated reports whether no delayed call has this uri, but one has the empty prefix, which matches every URI.
 func (h *hold) mayBeUnrelated(uri string) bool {
 	return !h.uris[uri] && slices.Contains(h.prefixes, "")
 }
 
-// await returns when the repeat of a request may be sent.
+// await blocks until the call with this request id in the old session may be resent.
 func (h *hold) await(request wamp.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -84,7 +88,7 @@ func (h *hold) await(request wamp.ID) {
 	}
 }
 
-// release lets the repeats go up to that of a request.
+// release allows all calls up to and including this request id to be resent.
 func (h *hold) release(request wamp.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -92,10 +96,11 @@ func (h *hold) release(request wamp.ID) {
 	h.changed.Signal()
 }
 
-// end releases all repeats.
+// releaseAll allows all delayed calls to be resent.
 func (h *hold) end() { h.release(wamp.MaxID) }
 
-// limit releases the repeats up to that of a request when a call with ctx has waited for its share, unless stop is called first.
+// releaseBeforeDeadline starts a timer that calls h.release(request) after 1/holdDivisor of ctx's remaining time. It does
+// nothing if ctx has no deadline. stop cancels the timer.
 func (h *hold) limit(ctx context.Context, request wamp.ID) (stop func()) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -105,11 +110,11 @@ func (h *hold) limit(ctx context.Context, request wamp.ID) (stop func()) {
 	return func() { timer.Stop() }
 }
 
-// callOnConnect calls Config.OnConnect. Its frame is what inOnConnect looks for.
+// callOnConnect calls Config.OnConnect. It is a separate function so that inOnConnect can find it on the stack.
 func (c *Client) callOnConnect(s *session) { c.cfg.OnConnect(s.Session) }
 
-// inOnConnect reports whether repeats wait, and the calling goroutine runs Config.OnConnect. That function gets no context
-// which could mark its calls, so only the stack shows it.
+// inOnConnect reports whether the calling goroutine is inside Config.OnConnect while the previous session's calls are
+// waiting to be resent. It inspects the stack, because OnConnect receives no context that could mark its calls.
 func (c *Client) inOnConnect() bool {
 	s := c.live.Load()
 	if s == nil || !s.repeating.Load() || c.cfg.OnConnect == nil {

@@ -6,11 +6,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// Identity is what the router has verified about a caller or publisher. It is the zero value unless that client is disclosed.
+// Identity identifies a caller or publisher, as verified by the router. It is the zero value unless the router discloses
+// that client.
 type Identity struct {
 	Session          uint64
 	AuthID, AuthRole string
-	// Attributes are the facts that the realm takes from the client's token, principal or authenticator.
+	// Attributes are facts about the client, such as its tenant, that the router derived at log-in from its token, principal
+	// or authenticator.
 	Attributes map[string]string
 }
 

@@ -13,38 +13,40 @@ import (
 )
 
 const (
-	// jobRestartPause follows a job that has returned by itself.
+	// jobRestartPause is the delay before restarting a job that returned nil without being asked to stop.
 	jobRestartPause = time.Second
 	// firstJobBackoff and maxJobBackoff bound the pause after a job has failed.
 	firstJobBackoff = 500 * time.Millisecond
 	maxJobBackoff   = 30 * time.Second
-	// movingJobBackoff bounds that pause after a long run. It is enough for routers to move the job of a pool.
+	// longRunJobBackoff caps the restart delay of a job that ran for longer than maxJobBackoff before it failed. The delay
+	// is still long enough for routers to move the job to another worker of a pool.
 	movingJobBackoff = 2 * time.Second
 	// stableJobRun is how long a job must have run for its earlier failures to be forgotten.
 	stableJobRun = 5 * time.Minute
 )
 
-// job is a background job of a Service. While it runs, its fields belong to its own goroutine.
+// job is a background job of a Service. While the job runs, only its goroutine may access its fields.
 type job struct {
 	work func(context.Context, *Lease) error
 	name string
-	// due is when it may start again.
+	// due is the earliest time at which the job may start again.
 	due time.Time
-	// backoff is the pause after its next failure.
+	// backoff is the restart delay after the job's next failure.
 	backoff time.Duration
 }
 
 // Job declares a background job. It runs while this instance is the active one and holds the lease of its WampService, with
 // the contexts that [Registration.WhileActive] describes.
 //
-// A job that fails or panics is logged and started again with a back-off, and one that returns by itself after a second.
-// Calls go on meanwhile. All jobs share one lease, which is released whenever none of them runs.
+// If a job fails or panics, the error is logged and the job restarts with a back-off. A job that returns nil without being
+// asked to stop restarts after a second. The service keeps answering calls meanwhile. All jobs share one lease, which is
+// released whenever none of them runs.
 func (s *Service) Job(work func(ctx context.Context, lease *Lease) error) {
 	name := runtime.FuncForPC(reflect.ValueOf(work).Pointer()).Name()
 	s.declare(func() { s.jobs = append(s.jobs, &job{work: work, name: name, backoff: firstJobBackoff}) })
 }
 
-// untilNextJob returns the time until a job is due. No job may be running.
+// untilNextJob returns the time until the next job is due to start. It must not be called while a job is running.
 func (s *Service) untilNextJob() time.Duration {
 	next := time.Duration(math.MaxInt64)
 	for _, j := range s.jobs {

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// roles are what this client can do (WAMP advanced profile, "Feature Announcement").
+// roles lists the roles and features that the client announces in HELLO (WAMP advanced profile, "Feature Announcement").
 var roles = map[string]any{
 	"caller": features("progressive_call_results", "call_canceling", "call_timeout", "caller_identification", move.RepeatFeature),
 	"callee": features(
@@ -36,7 +36,7 @@ func features(names ...string) map[string]any {
 	return map[string]any{"features": all}
 }
 
-// join connects, first to the address with the index at, and opens a session, which requests go to from then on.
+// join opens a session, trying Config.Addresses[at] first, and makes it the current session.
 func (c *Client) join(ctx context.Context, at int) (*session, error) {
 	s, err := c.open(ctx, at, 0)
 	if err == nil {
@@ -45,7 +45,8 @@ func (c *Client) join(ctx context.Context, at int) (*session, error) {
 	return s, err
 }
 
-// open is join for a session that gets no requests yet. predecessor is the id of the session that it succeeds, or 0.
+// open connects and logs in, trying Config.Addresses[at] first, but does not make the session current. predecessor is the id
+// of the session at a stopping router that the new session will replace, or 0.
 func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session, error) {
 	d := c.dial(ctx, at)
 	if d.err != nil {
@@ -100,8 +101,8 @@ func text(m *wamp.Message, detail string) string {
 	return strings.Clone(s)
 }
 
-// greet says HELLO, answers a CHALLENGE, and returns WELCOME, which is valid until the next message is read. It stores
-// the answer in signature.
+// handshake sends HELLO, answers a CHALLENGE, and returns WELCOME, which is valid until the next message is read. It stores
+// the signature that it sent in AUTHENTICATE in *signature.
 func (c *Client) greet(conn transport.Conn, predecessor uint64, signature *string) (*wamp.Message, error) {
 	l := c.cfg.Login
 	if l == nil {

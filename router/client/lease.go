@@ -16,15 +16,16 @@ const (
 	releaseLease = "wamp.service.release"
 	// leaseRetry is the pause after a request for a lease has failed.
 	leaseRetry = 200 * time.Millisecond
-	// refusalRetry is that pause after a refusal that lasts until the declarations or the permissions change.
+	// refusalRetry is the pause after a lease request is refused for a reason that lasts until the WampService, the
+	// WampProcedure or the permissions change.
 	refusalRetry = time.Second
-	// releaseTimeout bounds the wait for a release. A lease that is not released expires.
+	// releaseTimeout limits the call that releases a lease. If that call fails, the lease expires by itself.
 	releaseTimeout = 2 * time.Second
 )
 
 // Lease is the right of the active instance to do background work.
 type Lease struct {
-	// Term identifies the activation. With failover.exclusive it is a fencing token.
+	// Term is a number that grows with each change of the active instance. With failover.exclusive it is a fencing token.
 	Term uint64
 
 	valid context.Context
@@ -34,8 +35,8 @@ type Lease struct {
 // completed although the job has been asked to stop.
 func (l *Lease) Context() context.Context { return l.valid }
 
-// Term returns the term in which the router delivered the call, or 0 if the procedure has no failover.
-// With failover.exclusive it is a fencing token.
+// Term returns the term in which the router delivered the call, or 0 if the procedure has no failover. The term grows with
+// each change of the active instance. With failover.exclusive it is a fencing token.
 func (i *Invocation) Term() uint64 {
 	term, _ := i.details.Uint("_term")
 	return term
@@ -45,10 +46,10 @@ func (i *Invocation) Term() uint64 {
 // The registration is any procedure of a WampService, or a WampProcedure with failover. Call WhileActive
 // once for a service, after all its procedures are registered. [Service.Job] does that, and also runs several jobs.
 //
-// The job's context ends when the job has to return. For a planned change, and when ctx ends, the lease is
-// renewed until it has returned. When the lease is lost, [Lease.Context] ends too, and the job must return at once.
-// With failover.exclusive no other instance is active before then, unless this process is paused: so pass
-// [Lease.Term] to the database. A job that returns by itself is started again.
+// The job's context ends when the job has to return. In a planned handover, and when ctx ends, the lease is renewed until
+// the job has returned. When the lease is lost, [Lease.Context] ends too, and the job must return at once. With
+// failover.exclusive no other instance becomes active before then, unless this process is paused: so pass [Lease.Term] to
+// the database as a fencing token. A job that returns by itself is started again.
 //
 // WhileActive returns nil after ctx has ended and the lease is released; call [Client.Shutdown] afterwards.
 // If the registration ends first, it returns the registration's Err. It reports other errors to
@@ -58,8 +59,8 @@ func (r *Registration) WhileActive(ctx context.Context, job func(ctx context.Con
 	return r.c.repeatLease(ctx, r, once, func() time.Duration { return 0 })
 }
 
-// repeatLease calls once again and again, until ctx ends, the client is closed, or the registration ends, which may
-// be nil. The job needs no lease for the time that delay returns.
+// leaseLoop repeatedly calls the function once, which requests the lease and runs the job. It returns when ctx ends, the
+// client is closed, or r ends; r may be nil. Before each call it sleeps for the time that delay returns.
 func (c *Client) repeatLease(ctx context.Context, r *Registration, once func(*session) error, delay func() time.Duration) error {
 	reported := ""
 	for ctx.Err() == nil {
@@ -80,7 +81,8 @@ func (c *Client) repeatLease(ctx context.Context, r *Registration, once func(*se
 			reported = ""
 			continue
 		}
-		if !isLastingRefusal(err) || s.isMoving() { // a session that moves loses its registrations
+		// A session that is moving to another router loses its registrations, so a refusal is expected.
+		if !isLastingRefusal(err) || s.isMoving() {
 			pause(ctx, leaseRetry)
 			continue
 		}
@@ -94,7 +96,8 @@ func (c *Client) repeatLease(ctx context.Context, r *Registration, once func(*se
 	return nil
 }
 
-// isLastingRefusal reports whether a request would fail again until the declarations or the permissions change.
+// isLastingRefusal reports whether a lease request that failed with err would keep failing until the WampService, the
+// WampProcedure or the permissions change.
 func isLastingRefusal(err error) bool {
 	refusal, ok := errors.AsType[*Error](err)
 	return ok && refusal.URI != wamp.ErrUnavailable
@@ -125,13 +128,14 @@ type grant struct {
 // leaseOnce asks for the lease, and if it is granted runs the job once and releases the lease.
 func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
 	select {
-	case <-s.restored: // the job must not start before the service's other procedures are back
+	// The job must not start before the service's other procedures are registered again.
+	case <-s.restored:
 	case <-s.ctx.Done():
 		return errGone
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := r.ensure(s.ctx, s); err != nil { // not with ctx: a canceled REGISTER would be undone
+	if err := r.ensure(s.ctx, s); err != nil { // use s.ctx, because canceling ctx would undo the REGISTER
 		return fmt.Errorf("no lease for %s: %w", r.uri, err)
 	}
 	first, err := r.requestLease(ctx, s)
@@ -149,8 +153,8 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 	return nil
 }
 
-// runJob renews the lease until the job has returned. No request is sent afterwards, because one that follows the
-// release would take the lease again.
+// runJob runs job and renews the lease until job returns. No renewal is sent after runJob has returned, because a renewal
+// after the release would acquire the lease again.
 func (r *Registration) runJob(ctx context.Context, s *session, first grant, job func(context.Context, *Lease)) {
 	valid, lose := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(s.ctx, lose)()
@@ -175,11 +179,12 @@ func (r *Registration) runJob(ctx context.Context, s *session, first grant, job 
 			}
 		}
 	})
-	defer lose() // ends the renewals before the wait for them, also in a panic
+	// Stop the renewals before renewals.Wait runs, even if job panics.
+	defer lose()
 	job(wanted, &Lease{Term: first.Term, valid: valid})
 }
 
-// requestLease takes or renews the lease. The router answers when something has changed, or after
+// requestLease acquires or renews the lease. It is a long poll: the router answers when the lease's state changes, or after
 // a fifth of the lease's duration.
 func (r *Registration) requestLease(ctx context.Context, s *session) (grant, error) {
 	arguments := r.leaseArguments()
@@ -197,7 +202,8 @@ func (r *Registration) requestLease(ctx context.Context, s *session) (grant, err
 	return answer, nil
 }
 
-// leaseArguments returns the keyword arguments of the next request about the lease.
+// leaseArguments returns the keyword arguments for the next call that acquires, renews or releases the lease. It clears
+// Client.jobFailed, so that a failure is reported once.
 func (r *Registration) leaseArguments() Kwargs {
 	arguments := Kwargs{}
 	if match, ok := r.options["match"]; ok {
@@ -212,7 +218,7 @@ func (r *Registration) leaseArguments() Kwargs {
 	return arguments
 }
 
-// callMeta calls a meta procedure about a registration, in this session alone.
+// callMeta calls a meta procedure with a registration's uri as its argument. It does not retry in the next session.
 func (s *session) callMeta(ctx context.Context, procedure, uri string, kwargs Kwargs) (*Result, error) {
 	answer, err := s.ask(ctx, order{what: wamp.Call, uri: procedure}, &content{args: []any{uri}, kwargs: kwargs}, nil)
 	if err != nil {

@@ -7,9 +7,10 @@ import (
 )
 
 const (
-	// leaveProcedure returns when standbys have taken over all that the session was active for, or at once if there are none.
+	// leaveProcedure is the meta procedure that requests a handover. It returns when standbys have taken over all procedures
+	// for which the session was active, or at once if there is no standby.
 	leaveProcedure = "wamp.service.leave"
-	// leaveFeature is the feature of the dealer that announces leaveProcedure.
+	// leaveFeature is the dealer feature in WELCOME by which a router announces support for leaveProcedure.
 	leaveFeature = "service_leave"
 )
 
@@ -23,8 +24,9 @@ func dealerHas(details wamp.Dict, feature string) bool {
 	return has
 }
 
-// handOver waits until a standby has taken over. The client serves calls meanwhile, so a long call does not
-// stop the short ones. After an error, the routers replace the instance when it unregisters.
+// handOver asks the router to activate a standby, and waits until the standby has taken over. The client keeps serving
+// meanwhile, so that a long call does not hold up short calls. Errors are ignored, because the routers also replace the
+// instance when it unregisters.
 func (c *Client) handOver(ctx context.Context) {
 	s := c.live.Load()
 	if s == nil || !s.handsOver {

@@ -9,15 +9,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A service that stops has unregistered while its last handlers run, and the routers keep its standby waiting until they
-// have answered. If such a handler called a procedure of its own service, the routers would have to activate the standby
-// beside it. So that call runs in this process instead, in the term of the handler.
+// A stopping service unregisters while its last handlers are still running, and the routers keep its standby waiting until
+// those handlers have answered. If such a handler called a procedure of its own service, the routers would have to activate
+// the standby too early. So that call runs in this process instead, with the same failover term as the calling handler.
 
 // invocationKey is the key of the *Invocation in the context of a Service's handler.
 type invocationKey struct{}
 
-// localHandler returns the handler that takes a call in place of the routers, and the invocation that has made the call.
-// The handler is nil for all other calls.
+// localHandler decides whether a call bypasses the routers, because a handler of this stopping service calls one of the
+// service's own procedures. If so, it returns that procedure's handler and the calling invocation. Otherwise the handler is
+// nil.
 func (s *Service) localHandler(ctx context.Context, procedure string, what *content) (Handler, *Invocation) {
 	if !s.unregistered.Load() || what.progress != nil || what.instance != "" || addresses(procedure, what.options) {
 		return nil, nil
@@ -29,7 +30,8 @@ func (s *Service) localHandler(ctx context.Context, procedure string, what *cont
 	return s.handlers[procedure], outer
 }
 
-// callLocally runs a handler. Arguments, result and error are converted as if they had passed a router.
+// callLocally calls handler directly, on behalf of the invocation outer. Arguments, result and error are converted as if
+// they had passed through a router.
 func callLocally(ctx context.Context, handler Handler, outer *Invocation, procedure string, what *content) (_ *Result, err error) {
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ctx.Err())
@@ -71,7 +73,8 @@ func callLocally(ctx context.Context, handler Handler, outer *Invocation, proced
 	return newResult(&wamp.Message{Payload: payload}), nil
 }
 
-// localError returns what a caller gets for the error of a handler, which has run.
+// localError converts the error of a directly called handler to the error that the caller would have received through a
+// router. The result never matches ErrNotExecuted, because the handler has run.
 func localError(ctx context.Context, format wamp.Format, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil {
 		return timeoutError("no result within the timeout")

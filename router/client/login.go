@@ -17,21 +17,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Login proves who a client is: see [Ticket], [CRA], [SCRAM], [Cryptosign] and [Certificate].
+// Login is an authentication method with its credentials: see [Ticket], [CRA], [SCRAM], [Cryptosign] and [Certificate].
 type Login struct {
 	method, authID string
-	begin          func() proof // nil: HELLO is enough
-	// freshTicket is nil unless the ticket can change.
+	// begin starts a log-in attempt. It is nil for methods without a CHALLENGE.
+	begin func() proof
+	// freshTicket returns the ticket with which to renew an open session's token. It is nil unless the ticket can change.
 	freshTicket func() (string, error)
 }
 
-// A principal's keys are for one of two variants of SCRAM: that of the specification, or that of Autobahn|Python.
+// These are the authmethod names of the two SCRAM variants: the WAMP specification's and Autobahn|Python's. A principal's
+// stored keys work with only one of them.
 const (
 	scramMethod    = "wamp-scram"
 	oldSCRAMMethod = "scram"
 )
 
-// methods returns the methods that HELLO offers.
+// methods returns the authmethods that HELLO offers.
 func (l *Login) methods() []string {
 	if l.method == scramMethod {
 		return []string{scramMethod, oldSCRAMMethod}
@@ -39,20 +41,21 @@ func (l *Login) methods() []string {
 	return []string{l.method}
 }
 
-// proof is one attempt to log in.
+// loginAttempt holds the steps of one log-in: the authextra for HELLO, the answer to CHALLENGE, and the check of WELCOME.
 type proof struct {
 	extra  map[string]any // HELLO.Details.authextra
 	answer func(challenge map[string]any) (signature string, extra map[string]any, err error)
 	check  func(welcome *wamp.Message) error
-	// padded reports that the secret begins or ends with white space.
+	// padded is true if the secret begins or ends with white space.
 	padded bool
 }
 
-// explainAbort returns the error for an ABORT, which follows the signature unless that is empty. It mentions white space
-// around a denied secret. The client cannot trim the secret, because a password may really end in a space.
+// explainAbort returns the error for an ABORT during the log-in. signature is the one sent in AUTHENTICATE, or "" if none
+// was sent. If a denied secret begins or ends with white space, the error says so. The client cannot trim the secret,
+// because a password may really end in a space.
 func (p *proof) explainAbort(abort *wamp.Message, signature string) error {
 	err := newError(abort)
-	padded := p.padded || isPadded(signature) // a ticket is its own signature
+	padded := p.padded || isPadded(signature) // with the ticket method, the signature is the secret itself
 	if padded && errors.Is(err, ErrAuthenticationDenied) {
 		return fmt.Errorf("%w; the secret begins or ends with white space", err)
 	}
@@ -68,9 +71,9 @@ func Ticket(authID, ticket string) *Login {
 	return login
 }
 
-// TicketFunc is [Ticket] for secrets that change, such as the token of a Kubernetes ServiceAccount: each log-in asks for it.
-// If the ticket is a token that expires, the client also asks from the middle of its life on, and presents a new one inside
-// the session. One Client or Service never calls ticket concurrently.
+// TicketFunc is like [Ticket] for secrets that change, such as the token of a Kubernetes ServiceAccount: each log-in calls
+// ticket. If the token expires, the client also polls ticket once half of the token's lifetime has passed, and presents a
+// new token without reconnecting. One Client or Service never calls ticket concurrently.
 func TicketFunc(authID string, ticket func() (string, error)) *Login {
 	return &Login{method: "ticket", authID: authID, freshTicket: ticket, begin: func() proof {
 		return proof{answer: func(map[string]any) (string, map[string]any, error) {
@@ -80,8 +83,9 @@ func TicketFunc(authID string, ticket func() (string, error)) *Login {
 	}}
 }
 
-// TicketFuncs is [TicketFunc] for a source with a cache, which may replace a token too late for the session to go on.
-// Log-ins call ticket. Renewals call fresh, which must bypass the cache. If fresh is nil, they call ticket too.
+// TicketFuncs is like [TicketFunc] for a token source with a cache, which may return a new token too late to keep the
+// session open. Log-ins call ticket. Renewals call fresh, which must bypass the cache. If fresh is nil, they call ticket
+// too.
 func TicketFuncs(authID string, ticket, fresh func() (string, error)) *Login {
 	login := TicketFunc(authID, ticket)
 	if fresh != nil {
@@ -90,14 +94,14 @@ func TicketFuncs(authID string, ticket, fresh func() (string, error)) *Login {
 	return login
 }
 
-// LoginFunc is for secrets of [CRA], [SCRAM] and [Cryptosign] that change. It calls read at once, which decides the method
-// and the authid, and again for each log-in. For tickets, use [TicketFunc].
+// LoginFunc returns a Login for a [CRA], [SCRAM] or [Cryptosign] secret that changes. It calls read immediately to determine
+// the method and the authid, and again for each log-in. For tickets, use [TicketFunc].
 func LoginFunc(read func() (*Login, error)) (*Login, error) {
 	first, err := read()
 	if err != nil {
 		return nil, err
 	}
-	if first == nil || first.begin == nil { // it has no secret
+	if first == nil || first.begin == nil { // this method has no secret to read again
 		return first, nil
 	}
 	return &Login{method: first.method, authID: first.authID, freshTicket: first.freshTicket, begin: func() proof {
@@ -108,13 +112,14 @@ func LoginFunc(read func() (*Login, error)) (*Login, error) {
 		if err == nil {
 			return current.begin()
 		}
-		failing := first.begin() // its HELLO gets a challenge, at which the attempt fails with the cause
+		// begin cannot return an error, so send a valid HELLO and fail with err at the CHALLENGE.
+		failing := first.begin()
 		failing.answer = func(map[string]any) (string, map[string]any, error) { return "", nil, err }
 		return failing
 	}}, nil
 }
 
-// CRA logs in with a shared secret by WAMP-CRA. Where the router keeps a salted one, the secret is the password.
+// CRA logs in with a shared secret by WAMP-CRA. If the router stores a salted key, pass the original password as secret.
 func CRA(authID, secret string) *Login {
 	return &Login{method: "wampcra", authID: authID, begin: func() proof {
 		return proof{padded: isPadded(secret), answer: func(extra map[string]any) (string, map[string]any, error) {
@@ -135,8 +140,9 @@ func CRA(authID, secret string) *Login {
 	}}
 }
 
-// SCRAM logs in with a password that the router neither gets nor has, and checks that the router knows it. It also
-// works for a principal whose keys were derived for Autobahn|Python.
+// SCRAM logs in by WAMP-SCRAM, in which the router neither receives nor stores the password. The client also verifies that
+// the router holds the keys derived from the password. SCRAM works too for a principal whose keys were derived for
+// Autobahn|Python.
 func SCRAM(authID, secret string) *Login {
 	return &Login{method: scramMethod, authID: authID, begin: func() proof {
 		nonce := rand.Text()
@@ -163,7 +169,7 @@ func SCRAM(authID, secret string) *Login {
 	}}
 }
 
-// scram returns the proof of the client, and that which the router has to give (RFC 5802, section 3).
+// scram returns the client proof, and the server signature that the router must send in WELCOME (RFC 5802, section 3).
 func scram(authID, secret, nonce string, extra map[string]any) (answer, verifier string, err error) {
 	both, _ := extra["nonce"].(string)
 	if !strings.HasPrefix(both, nonce) || len(both) == len(nonce) {
@@ -185,7 +191,7 @@ func scram(authID, secret, nonce string, extra map[string]any) (answer, verifier
 	}
 	name := strings.NewReplacer("=", "=3D", ",", "=2C").Replace(authID)
 	binding := base64.StdEncoding.EncodeToString([]byte("n,,"))
-	if kdf == password.Argon2Old { // that variant does not escape names and has no channel binding
+	if kdf == password.Argon2Old { // Autobahn's variant does not escape names and has no channel binding
 		name = authID
 		binding = ""
 	}
@@ -196,7 +202,7 @@ func scram(authID, secret, nonce string, extra map[string]any) (answer, verifier
 	return base64.StdEncoding.EncodeToString(key), base64.StdEncoding.EncodeToString(mac(mac(salted, "Server Key"), message)), nil
 }
 
-// Cryptosign logs in with a key. With an empty authID the router knows the client by its key.
+// Cryptosign logs in with an Ed25519 key. If authID is empty, the router identifies the client by its public key.
 func Cryptosign(authID string, key ed25519.PrivateKey) *Login {
 	return &Login{method: "cryptosign", authID: authID, begin: func() proof {
 		return proof{
@@ -213,8 +219,8 @@ func Cryptosign(authID string, key ed25519.PrivateKey) *Login {
 	}}
 }
 
-// Certificate logs in with the client certificate in Config.TLS. With an empty authID the router knows the client by
-// the certificate.
+// Certificate logs in with the client certificate in Config.TLS. If authID is empty, the router identifies the client by the
+// certificate.
 func Certificate(authID string) *Login { return &Login{method: "tls", authID: authID} }
 
 func mac(key []byte, message string) []byte {
@@ -233,7 +239,8 @@ func number(v any, absent int) int {
 	return absent
 }
 
-// sane refuses what no router needs and what would keep this machine busy for long.
+// checkKDFCost returns an error if the key derivation parameters of a CHALLENGE are invalid, or would cost the client
+// excessive time or memory. memory is in KiB.
 func sane(iterations, length, memory int) error {
 	if iterations < 1 || iterations > 10_000_000 || length < 1 || length > 1024 || memory < 0 || memory > 1<<20 {
 		return fmt.Errorf("deriving the key with %d iterations, %d bytes and %d KiB of memory is refused", iterations, length, memory)

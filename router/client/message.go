@@ -11,36 +11,39 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Args are several results of a [Handler].
+// Args lets a [Handler] return several positional results.
 type Args []any
 
-// Kwargs are keyword arguments. They stand among the arguments of a call, an event or a result.
+// Kwargs are keyword arguments. Pass them in the argument list of a call, an event or a result.
 type Kwargs map[string]any
 
-// Options are the options of a message, by their names in the WAMP text: {"timeout": 5000} of a call,
-// {"acknowledge": true} of an event. They stand among the arguments. A timeout may be a time.Duration,
-// which is sent in the unit that the router has announced. [CallOptions], [PublishOptions], [RegisterOptions] and
-// [SubscribeOptions] have the usual ones with types.
+// Options are the options of a message, by their names in the WAMP specification: {"timeout": 5000} for a call,
+// {"acknowledge": true} for an event. Pass them in the argument list. A timeout may be a time.Duration, which is sent in the
+// unit that the router has announced. [CallOptions], [PublishOptions], [RegisterOptions] and [SubscribeOptions] offer the
+// common options as typed fields.
 type Options map[string]any
 
-// Progress takes the progressive results of a call, in their order. It stands among the arguments of a call, which asks
-// for such results then. It runs in the goroutine that called. If it is slow, a client without other work slows the
-// stream down. In any other client, the call fails with [ErrCanceled] when more than 64 MiB of results wait.
+// Progress receives the progressive results of a call, in order. Pass it in the call's argument list to request such
+// results. It runs in the caller's goroutine. If it is slow and the client has no other work, the client pauses reading,
+// which slows the stream down. In any other client, the call fails with [ErrCanceled] when more than 64 MiB of results are
+// queued.
 type Progress func(*Result)
 
-// Message has the arguments of a result, an event or an invocation. Returned by a [Handler], or alone as
-// an argument, it passes these arguments on as they are.
+// Message holds the arguments and details of a result, an event or an invocation. To forward the arguments unchanged, return
+// the *Message from a [Handler], or pass it as the only argument of a call or event.
 type Message struct {
 	payload wamp.Payload
 	details wamp.Dict
-	small   [48]byte // holds both where there is room, which saves an allocation
+	// small stores the bytes of payload and details if they fit, which saves an allocation.
+	small [48]byte
 }
 
-// fill copies what m has: its frame is used again. The message must not be moved afterwards, but for copies of it.
+// fill copies the payload and details of from into m, because the buffer behind from is reused. The bytes may be stored in
+// m.small, so a copy of m still points into m, and m must not be overwritten afterwards.
 func (m *Message) fill(from *wamp.Message) {
 	m.payload.Format, m.details.Format = from.Payload.Format, from.Dict.Format
 	details := from.Dict.Raw
-	if len(details) <= 2 { // {} in any serialization
+	if len(details) <= 2 { // an empty dictionary, in any serialization
 		details = nil
 	}
 	b := m.small[:0]
@@ -58,22 +61,23 @@ func (m *Message) fill(from *wamp.Message) {
 	m.payload.Args, m.payload.Kwargs, m.details.Raw = keep(from.Payload.Args), keep(from.Payload.Kwargs), keep(details)
 }
 
-// isEncrypted reports whether the message has bytes in place of its list of arguments.
+// isEncrypted reports whether the payload is an opaque, encrypted value instead of a list of arguments.
 func (m *Message) isEncrypted() bool {
 	return wamp.Value{Format: m.payload.Format, Raw: m.payload.Args}.Scalar()
 }
 
-// Args returns the arguments: nil, bool, int64, uint64 beyond that, float64, string, []byte, []any and
-// map[string]any.
+// Args returns the positional arguments. Each is nil, or a bool, int64, uint64 (if too large for int64), float64, string,
+// []byte, []any or map[string]any.
 func (m *Message) Args() []any {
 	args, _, err := wamp.Payload{Format: m.payload.Format, Args: m.payload.Args}.Decode()
 	if err != nil {
-		return nil // payloads were checked when they arrived; only encrypted ones are no list
+		// Payloads are validated on arrival, so only an encrypted payload fails to decode.
+		return nil
 	}
 	return args
 }
 
-// Kwargs returns the keyword arguments, as Args does.
+// Kwargs returns the keyword arguments. Their values have the same types as those of [Message.Args].
 func (m *Message) Kwargs() map[string]any {
 	_, kwargs, err := wamp.Payload{Format: m.payload.Format, Kwargs: m.payload.Kwargs}.Decode()
 	if err != nil {
@@ -82,8 +86,8 @@ func (m *Message) Kwargs() map[string]any {
 	return kwargs
 }
 
-// Details returns what the router said beside the arguments, by the names in the WAMP text: "caller", "publisher",
-// "timestamp".
+// Details returns the message's Details dictionary, with the keys of the WAMP specification, such as "caller", "publisher"
+// and "timestamp".
 func (m *Message) Details() map[string]any {
 	details, err := m.details.Decode()
 	if err != nil {
@@ -92,9 +96,9 @@ func (m *Message) Details() map[string]any {
 	return details
 }
 
-// Decode reads the arguments, in their order, into what the pointers point to. It skips the argument for a nil, and
-// those beyond the last pointer. It is an error when an argument is missing or does not fit.
-// Null does not fit a number, string or bool: decode an optional one into a pointer.
+// Decode stores the positional arguments, in order, in the values that into points to. A nil skips an argument, and
+// arguments beyond the last pointer are ignored. Decode returns an error if an argument is missing or does not fit its
+// target. Null does not fit a number, string or bool: decode an optional value into a pointer.
 func (m *Message) Decode(into ...any) error {
 	list, _ := wamp.Value{Format: m.payload.Format, Raw: m.payload.Args}.Walk()
 	for i := range into {
@@ -120,8 +124,8 @@ func (m *Message) DecodeKwargs(into any) error {
 	return decode(wamp.Value{Format: m.payload.Format, Raw: m.payload.Kwargs}, into)
 }
 
-// MarshalJSON returns {"args": […], "kwargs": {…}}, each where there is one, exactly as the message has them: binary values
-// are strings that begin with \u0000, as WAMP has it for JSON.
+// MarshalJSON returns {"args": […], "kwargs": {…}}, omitting a key that the message lacks. The values are in WAMP's JSON
+// serialization, so binary values are strings that begin with \u0000.
 func (m *Message) MarshalJSON() ([]byte, error) {
 	p, err := m.payload.In(wamp.JSON)
 	if err != nil {
@@ -140,7 +144,7 @@ func (m *Message) MarshalJSON() ([]byte, error) {
 	return append(b, '}'), nil
 }
 
-// decode reads a value: common types at once, all others by way of encoding/json.
+// decode stores v in the value that into points to. It decodes common types directly, and all others through encoding/json.
 func decode(v wamp.Value, into any) error {
 	fits := false
 	switch into := into.(type) {
@@ -171,7 +175,7 @@ func decode(v wamp.Value, into any) error {
 	}
 	read := wamp.Value.AnyExact
 	switch into.(type) {
-	case *any, *float64: // these take a big integer as a float64
+	case *any, *float64: // these targets receive a big integer as a float64
 		read = wamp.Value.Any
 	}
 	value, err := read(v)
@@ -193,7 +197,7 @@ func decode(v wamp.Value, into any) error {
 			return nil
 		}
 	case *float64:
-		if f, ok := value.(float64); ok { // JSON has no infinity
+		if f, ok := value.(float64); ok { // bypass JSON, which cannot represent infinity
 			*into = f
 			return nil
 		}
@@ -205,7 +209,8 @@ func decode(v wamp.Value, into any) error {
 	return json.Unmarshal(text, into)
 }
 
-// whole returns a number without a fraction as an integer: some languages know floating point numbers alone.
+// wholeFloatToInt converts a float64 without a fraction to an int64, because some languages have only floating-point
+// numbers. It returns other values unchanged.
 func whole(v any) any {
 	if f, ok := v.(float64); ok && f == math.Trunc(f) && math.Abs(f) < 1<<53 {
 		return int64(f)
@@ -213,7 +218,8 @@ func whole(v any) any {
 	return v
 }
 
-// content is what the arguments of a method are, sorted.
+// content holds the arguments and options of an outgoing message, as splitArgs has separated them, and the state for
+// resending a call.
 type content struct {
 	args     []any
 	kwargs   Kwargs
@@ -223,16 +229,18 @@ type content struct {
 	call     *CallOptions
 	publish  *PublishOptions
 	instance Instance
-	// encoded takes the place of args and kwargs if it is not nil.
+	// encoded, if not nil, is an already encoded payload that replaces args and kwargs.
 	encoded *wamp.Payload
 	policy  repeatPolicy
-	// repeat is set from when a session has handed the call back until it is sent again.
+	// repeat is the call's position among the calls to resend. It is set from when a stopping router returns the call
+	// unexecuted until the call is sent again.
 	repeat *repeat
-	// ofOnConnect marks a call that Config.OnConnect has made with Go or CallAll, and that another goroutine sends.
+	// fromOnConnect is true if Config.OnConnect made the call with Go or CallAll. Another goroutine sends such a call, so
+	// inOnConnect could not detect its origin.
 	ofOnConnect bool
 }
 
-// sortedForCall is sorted for the arguments of a call.
+// splitCallArgs is like splitArgs for a call: it also accepts an Instance, and refuses PublishOptions.
 func sortedForCall(args []any) (content, error) {
 	args, instance, err := takeInstance(args)
 	if err != nil {
@@ -250,7 +258,8 @@ func sortedForCall(args []any) (content, error) {
 	return c, err
 }
 
-// sorted takes the arguments of a method apart, and makes values of types that WAMP does not have.
+// splitArgs separates a variadic argument list into positional arguments, keyword arguments and options. It converts values
+// of types that package wamp cannot encode.
 func sorted(args []any) (c content, err error) {
 	special, foreign := 0, 0
 	for _, a := range args {
@@ -310,10 +319,11 @@ func sorted(args []any) (c content, err error) {
 	return c, nil
 }
 
-// payload encodes the arguments, into buf where it can. It returns the buffer, which may have grown.
+// payload encodes the arguments in format f, reusing buf for the positional arguments. It also returns the buffer, which may
+// have grown.
 func (c *content) payload(f wamp.Format, buf []byte) (p wamp.Payload, _ []byte, err error) {
 	if c.passed != nil {
-		if c.passed.isEncrypted() && c.options["enc_algo"] == nil { // the router would end the session
+		if c.passed.isEncrypted() && c.options["enc_algo"] == nil { // the router would end the session on receiving such a message
 			return p, buf, errors.New("an encrypted payload cannot be passed on without the option enc_algo")
 		}
 		p, err = c.passed.payload.In(f)

@@ -7,18 +7,19 @@ import (
 	"sync/atomic"
 )
 
-// Hook runs around the handler of a call or event. next runs the further hooks and the handler with a context, and returns
-// their error; a panic passes through it. A hook refuses a call by returning an error in place of calling next, and may
-// replace the error of next. It cannot change a result, so returning nil does not undo an error.
+// Hook is middleware around the handler of a call or event. next runs the remaining hooks and the handler with the given
+// context, and returns their error; it does not recover a panic. A hook refuses a call by returning an error instead of
+// calling next, and may replace the error of next. It cannot change a result, so returning nil does not undo an error.
 //
-// The handler of an event finds the context in [Event.Context]. The error of a hook for an event is logged.
+// An event's handler gets the hook's context from [Event.Context]. If a hook returns an error for an event, the error is
+// logged.
 type Hook func(ctx context.Context, call *Incoming, next func(context.Context) error) error
 
-// Incoming is the call or event that a [Hook] encloses.
+// Incoming describes the call or event for which a [Hook] runs.
 type Incoming struct {
-	// Message has the arguments, which the handler has not decoded yet.
+	// Message holds the arguments, which the handler has not decoded yet.
 	*Message
-	// URI is the procedure that was called or the topic of the event, also if the handler has a pattern.
+	// URI is the concrete procedure or topic, even if the handler is registered or subscribed with a pattern.
 	URI     string
 	IsEvent bool
 	// Sender is the caller or publisher.
@@ -36,7 +37,7 @@ func (s *Service) Use(hook Hook) {
 	s.declare(func() { s.hooks = append(s.hooks, hook) })
 }
 
-// hooks are those of a Service, the outermost one first.
+// hooks is the middleware chain of a Service, with the outermost hook first.
 type hooks []Hook
 
 // call runs the handler of a procedure inside the hooks.
@@ -56,7 +57,7 @@ func (h hooks) event(e *Event, handler func(*Event)) error {
 	}
 	incoming := &Incoming{Message: &e.Message, URI: e.Topic, IsEvent: true, Sender: e.Publisher()}
 	_, err := h.around(e.Context(), incoming, func(ctx context.Context) (any, error) {
-		own := *e // other subscriptions may still be copying it
+		own := *e // do not modify e, which may still be copied for other subscriptions
 		own.ctx = ctx
 		handler(&own)
 		return nil, nil

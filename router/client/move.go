@@ -8,12 +8,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the client's side of the protocol that package move describes.
+// This file implements the client's side of a move: the client opens a session at another router while its calls at a
+// stopping router finish. Package move describes the protocol.
 
-// maxSuccessorBackoff is the longest pause between two attempts to open a successor.
+// maxSuccessorBackoff is the longest pause between two attempts to open the session that replaces one at a stopping router.
 const maxSuccessorBackoff = time.Second
 
-// isNotice reports whether an EVENT is the notice of a stopping router.
+// isStopNotice reports whether m is the EVENT by which a stopping router asks the client to move to another router.
 func isNotice(m *wamp.Message) bool {
 	if m.ID != move.NoticeSubscription {
 		return false
@@ -22,7 +23,8 @@ func isNotice(m *wamp.Message) bool {
 	return topic == move.NoticeTopic
 }
 
-// beginMove takes the notice.
+// beginMove handles a router's stop notice. It starts a goroutine that opens a session at another router and moves the
+// client there.
 func (s *session) beginMove() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,14 +42,15 @@ func (s *session) beginMove() {
 	}()
 }
 
-// isMoving reports whether the session has got the notice.
+// isMoving reports whether the router has announced its stop, and the client has begun to move to another router.
 func (s *session) isMoving() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.successor != nil
 }
 
-// awaitSuccessor returns the open session that follows this one, or nil. It is called after ctx has ended.
+// awaitSuccessor waits until a move to another router has ended, and returns the new session. It returns nil if there was no
+// move, or the new session is not open. It is called after s.ctx has ended.
 func (s *session) awaitSuccessor() *session {
 	if !s.isMoving() {
 		return nil
@@ -59,8 +62,8 @@ func (s *session) awaitSuccessor() *session {
 	return next
 }
 
-// openSuccessor returns a session at another router, or nil if this one ends first. Failures are not reported, since the
-// client is connected.
+// openSuccessor opens a session at another router to replace s, retrying with a back-off. It returns nil if s ends first.
+// Failures are not reported, since the client is still connected.
 func (s *session) openSuccessor() *session {
 	c := s.c
 	at := s.at
@@ -80,8 +83,8 @@ func (s *session) openSuccessor() *session {
 	}
 }
 
-// moveOut ends all of the session but its open calls, when the router is ready for that. If the router refuses, the client
-// stays until the session ends.
+// moveOut calls prepare_move and move at the stopping router, after which s only finishes its open calls. If the router
+// refuses either step, the client keeps using s until s ends.
 func (s *session) moveOut() {
 	if s.takeStep(move.PrepareProcedure) != nil {
 		return
@@ -98,7 +101,7 @@ func (s *session) moveOut() {
 	s.leave()
 }
 
-// setMoved sets whether new requests wait for the next session.
+// setMoved(true) makes new requests wait for the next session. setMoved(false) makes s current again, unless it is closing.
 func (s *session) setMoved(moved bool) {
 	if moved {
 		s.c.lose(s)

@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// CallOptions are the options of a call. They stand among its arguments.
+// CallOptions are the options of a call. Pass them in its argument list.
 type CallOptions struct {
-	// Timeout limits the whole call, with its repeats and the wait for a connection. Zero leaves that to the context.
-	// If the router does not report the timeout, the call ends a quarter of Timeout later, and at most a second.
+	// Timeout limits the whole call, including retries and the wait for a connection. If it is zero, only the context limits
+	// the call. If the router fails to report the timeout, the client ends the call after a grace period of a quarter of
+	// Timeout, at most a second.
 	Timeout time.Duration
 	// Retry repeats the call, with a back-off, while the router refuses it: see [ErrNotExecuted]. Repeats end at Timeout or
 	// at the context's deadline, and without either after 10 s.
@@ -20,7 +21,8 @@ type CallOptions struct {
 	// TransactionHash lets the callee recognize a repeat: see [Invocation.TransactionHash]. It has at most 256 bytes. With
 	// Retry, the default is a random one.
 	TransactionHash string
-	// RoutingKey chooses the callee of a procedure whose selection is by key (the option rkey).
+	// RoutingKey is the key by which the router chooses a callee, if the procedure selects callees by key. It is sent as the
+	// option "rkey".
 	RoutingKey string
 	// DiscloseMe reveals the caller's identity to the callee.
 	DiscloseMe bool
@@ -34,7 +36,7 @@ func (o CallOptions) options() Options {
 	return options
 }
 
-// PublishOptions are the options of a publication. They stand among its arguments.
+// PublishOptions are the options of a publication. Pass them in its argument list.
 type PublishOptions struct {
 	// Acknowledge waits until the router has accepted the event.
 	Acknowledge bool
@@ -67,7 +69,8 @@ const (
 	MatchWildcard Match = "wildcard"
 )
 
-// Policy is how a callee is chosen among those of a procedure. The default is the declared one, or else InvokeSingle.
+// Policy is the invocation policy, by which the router chooses among a procedure's callees. The default is the policy that
+// the WampProcedure or WampService declares, or else InvokeSingle.
 type Policy string
 
 // The values of [Policy].
@@ -83,7 +86,7 @@ const (
 type RegisterOptions struct {
 	Invoke Policy
 	Match  Match
-	// Concurrency is the most calls that this callee gets at once. Zero is no limit.
+	// Concurrency is the maximum number of calls that this callee receives at once. Zero means no limit.
 	Concurrency int
 	// DiscloseCaller asks for the identity of each caller, in [Message.Details].
 	DiscloseCaller bool
@@ -122,7 +125,7 @@ func setOption[T comparable](options Options, name string, value T) {
 	}
 }
 
-// merged returns the options of both. Those of over take precedence.
+// merged returns a new map with the entries of under and over. The entries of over take precedence.
 func merged(under, over Options) Options {
 	options := make(Options, len(under)+len(over))
 	maps.Copy(options, under)

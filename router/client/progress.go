@@ -7,16 +7,19 @@ import (
 )
 
 const (
-	// gapReportedFor is how long a gap is reported. Routers show it for as long, and the next router does not know of it.
+	// gapReportedFor is how long lease requests keep reporting a gap in a topic's events. Routers show a gap for the same
+	// time, and after a reconnect the new router would not know of it otherwise.
 	gapReportedFor = 5 * time.Minute
-	// maxReportedReadings is how many entries routers read. A request for the lease must stay small.
+	// maxReportedReadings limits the progress entries in a lease request, which must stay small. Routers ignore further
+	// entries.
 	maxReportedReadings = 32
 )
 
-// readingProgress has what requests for the lease report of the loops over Service.Events. The zero value is empty.
+// readingProgress records the positions and recent gaps of the Service.Events loops, which lease requests report to the
+// router. The zero value is ready to use.
 type readingProgress struct {
 	mu sync.Mutex
-	// positions has the position up to which each running loop has handled its events.
+	// positions maps the subscription of each running loop to the history position up to which the loop has handled events.
 	positions map[*Subscription]string
 	gaps      map[readTopic]gapTimes
 }
@@ -25,7 +28,7 @@ type readTopic struct {
 	uri, match string
 }
 
-// gapTimes are those of the last gap, and of the last one in which the router has proven a loss.
+// gapTimes holds the time of the last gap in a topic's events, and of the last gap in which events were certainly lost.
 type gapTimes struct {
 	gap, loss time.Time
 }
@@ -59,7 +62,8 @@ func (p *readingProgress) noteGap(topic readTopic, lost bool) {
 	if p.gaps == nil {
 		p.gaps = map[readTopic]gapTimes{}
 	}
-	p.forgetOldGaps() // a service without a job never reports
+	// Prune here too, because a service without a job never calls report.
+	p.forgetOldGaps()
 	times := p.gaps[topic]
 	times.gap = time.Now()
 	if lost {
@@ -72,7 +76,8 @@ func (p *readingProgress) forgetOldGaps() {
 	maps.DeleteFunc(p.gaps, func(_ readTopic, times gapTimes) bool { return time.Since(times.gap) >= gapReportedFor })
 }
 
-// report returns the argument reading of a request about the lease.
+// report returns the value of a lease request's keyword argument "reading": an entry for each topic with a recent gap, and
+// for each running loop.
 func (p *readingProgress) report() []any {
 	p.mu.Lock()
 	defer p.mu.Unlock()

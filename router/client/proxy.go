@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/tunnel"
 )
 
-// applyProxy sets NetDial to a function that connects through Proxy, unless the program has its own.
+// applyProxy sets NetDial to a function that connects through Proxy. It does nothing if Proxy is empty or NetDial is already
+// set.
 func (cfg *Config) applyProxy() error {
 	if cfg.Proxy == "" || cfg.NetDial != nil {
 		return nil

@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Publish publishes an event. With [PublishOptions].Acknowledge among the arguments it waits until the router has
-// accepted the event; without, an event that the router refuses, or that is on its way when the connection ends, is lost.
+// Publish publishes an event. With [PublishOptions].Acknowledge it waits until the router has accepted the event. Otherwise
+// the event is silently lost if the router refuses it, or if it is in transit when the connection ends.
 func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err error) {
 	what, err := sorted(args)
 	if err != nil {

@@ -9,25 +9,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 )
 
-// Entry is one step of [Service.Events]: an event, a gap, or only a new position.
+// Entry is a value that [Service.Events] yields: an event, a gap in the events, or only a new position in the history.
 type Entry struct {
-	// Event is nil for a gap, and for a position alone, as at the beginning.
+	// Event is nil if the entry reports a gap or only a position, such as the starting position.
 	Event *Event
-	// Gap reports that events may be missing here.
+	// Gap is true if events may be missing at this point.
 	Gap bool
-	// Position is where the reading goes on after this entry. In a topic without a history it does not change.
+	// Position is the value to pass to [Service.Events] to resume after this entry. For a topic without a history it does
+	// not change.
 	Position string
 }
 
 // Events reads a topic of the realm's eventHistory from a position, until ctx ends. The empty position means from now on.
 //
-// To handle each event in one instance, call it in a job with the job's context. Store the position of each entry in the transaction
-// that handles the entry, fenced by [Lease.Term], and begin at the stored one. Read that in a fenced transaction too, or the
-// previous instance may still advance it. Then each event takes effect once, or an entry reports a gap. Also store the position
-// of an invalid event: a job that returns an error gets the same event again.
+// To handle each event in only one instance, call Events in a job, with the job's context. Store each entry's position in
+// the transaction that handles the entry, fenced by [Lease.Term], and start from the stored position. Read the stored
+// position in a fenced transaction too, or the previous instance may still advance it. Then each event takes effect once, or
+// an entry reports a gap. Also store the position of an invalid event: a job that returns an error gets the same event
+// again.
 //
-// The reading has a session of its own, so it includes the service's own events. A slow loop catches up from the history.
-// An error is the last value: the router has refused or revoked the subscription.
+// Events opens a separate session, so it also yields the service's own events. A slow loop catches up from the history. An
+// error ends the iteration: the router has refused or revoked the subscription, or the configuration is invalid.
 func (s *Service) Events(ctx context.Context, topic, position string, options ...SubscribeOptions) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		r := &reading{service: s, topic: topic, position: position, yield: yield}
@@ -43,26 +45,27 @@ func (s *Service) Events(ctx context.Context, topic, position string, options ..
 	}
 }
 
-// reading is one loop over Service.Events. It belongs to the goroutine of that loop.
+// eventReader is the state of one range loop over Service.Events. Only that loop's goroutine modifies it.
 type reading struct {
 	service *Service
 	topic   string
 	options Options
 	yield   func(Entry, error) bool
-	// position is that of the last entry.
+	// position is the history position of the last yielded entry, or the starting position before the first.
 	position string
-	// begun is set by the first entry.
+	// begun is true once the subscription has delivered anything.
 	begun bool
 }
 
-// read reads in one client. It reports true if the loop has fallen too far behind, and has to subscribe again.
+// read connects a new client, subscribes at r.position, and yields the entries. It returns true if the loop has fallen so
+// far behind that it has to subscribe again.
 func (r *reading) read(parent context.Context) (again bool) {
 	ctx, cancel := context.WithCancel(parent)
 	defer cancel()
 	cfg := r.service.client.cfg
 	cfg.Instance = ""
 	cfg.OnConnect = nil
-	cfg.Tracer = nil // the loop is no handler
+	cfg.Tracer = nil // the loop's body is not a handler, so it gets no spans
 	c := newClient(cfg)
 	c.watchesIdle = true
 	c.logsRetries = r.service.client.logsRetries
@@ -70,7 +73,7 @@ func (r *reading) read(parent context.Context) (again bool) {
 	c.running.Go(c.connectAndRun)
 	defer c.Close()
 
-	// The handler returns when the loop has processed the event, so the backlog is in the subscription, which bounds it.
+	// offer blocks until the loop has processed the event, so that any backlog stays in the subscription's bounded queue.
 	arrived := make(chan *Event)
 	processed := make(chan struct{}, 1)
 	offer := func(e *Event) {
@@ -112,7 +115,8 @@ func (r *reading) read(parent context.Context) (again bool) {
 	}
 }
 
-// take yields what the subscription has delivered, which is nil for a gap. It reports whether the loop goes on.
+// yieldEntry yields the Entry for e, which is an event, a history notice, or nil for a gap. It reports whether the loop
+// continues.
 func (r *reading) take(ctx context.Context, e *Event) bool {
 	if ctx.Err() != nil {
 		return false

@@ -7,17 +7,19 @@ import (
 )
 
 const (
-	// refusalInterval is the least time between two lines about the refused arguments of one procedure.
+	// refusalInterval is the minimum time between two log lines about invalid arguments for one procedure.
 	refusalInterval = 10 * time.Second
-	// maxRefusalText is the most characters of an error in such a line. The error can quote the caller's value.
+	// maxRefusalText is the number of characters to which a logged argument error is truncated. The error can quote a
+	// caller's value of any length.
 	maxRefusalText = 300
 )
 
-// refusalLog logs the arguments that one procedure refuses, at a rate that callers cannot raise.
+// refusalLog logs the calls of one procedure whose arguments do not decode. It is rate-limited, so that callers cannot flood
+// the log.
 type refusalLog struct {
 	mu   sync.Mutex
 	next time.Time
-	// omitted counts the refusals since the last line.
+	// omitted counts the errors that were suppressed since the last log line.
 	omitted int
 }
 

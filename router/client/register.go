@@ -12,12 +12,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Handler answers the calls of a procedure. Several run at once. It returns one value, [Args] for several results, or nil
-// for none; [Kwargs] may be among them. An [*Error] reaches the caller as it is, any other error as
-// wamp.error.runtime_error with its text. So does the timeout or refusal of the handler's own call.
-// The context ends when the call is canceled, and when the connection is lost. Calls and publications with that
-// context continue the call's trace.
-// A panic fails only that call and is logged with log/slog.
+// Handler answers the calls of a procedure, and may be called concurrently. It returns one value, [Args] for several
+// results, or nil for none; the results may include [Kwargs]. An [*Error] reaches the caller unchanged. Any other error
+// becomes wamp.error.runtime_error with the error's text, and so does the timeout or refusal of a call that the handler has
+// made. ctx ends when the call is canceled or the connection is lost. Calls and publications made with ctx continue the
+// call's trace. A panic fails only that call and is logged with log/slog.
 type Handler func(ctx context.Context, call *Invocation) (any, error)
 
 // Invocation is a call that a [Handler] answers.
@@ -50,15 +49,15 @@ func (i *Invocation) DecodeKwargs(into any) error {
 	return nil
 }
 
-// TransactionHash returns the caller's name for the call, or "" if it has set none. It is the same in each repeat of a call,
-// so a handler can store it with its work and answer a repeat without doing the work again.
+// TransactionHash returns the caller's idempotency key for the call, or "" if there is none. It is the same in each repeat
+// of a call, so a handler can store it with its work and answer a repeat without doing the work again.
 func (i *Invocation) TransactionHash() string {
 	hash, _ := i.details.Str("transaction_hash")
 	return strings.Clone(hash)
 }
 
-// Progress sends a part of the result to a caller that asks for progressive results, and does nothing for others. It
-// waits while the connection takes no more.
+// Progress sends a progressive result. It does nothing if the caller has not asked for progressive results. It blocks while
+// the connection's send queue is full.
 func (i *Invocation) Progress(ctx context.Context, args ...any) error {
 	if wanted, _ := i.details.Bool("receive_progress"); !wanted {
 		return nil
@@ -77,18 +76,19 @@ func (i *Invocation) Progress(ctx context.Context, args ...any) error {
 	return i.s.yield(i.id, &what, false)
 }
 
-// Registration is a procedure that this client answers.
+// Registration is a procedure that this client has registered. The client registers it again after each reconnect.
 type Registration struct {
 	binding
 	handler Handler
 	kind    kind
-	// number orders the registrations of a client, which a new session restores in any order.
+	// number grows with each call of Register. It identifies the newest registration of a procedure, even though a new
+	// session restores registrations in any order.
 	number uint64
 }
 
-// Register registers a procedure, until Unregister or the end of the client. The options are those of
-// REGISTER: {"invoke": "roundrobin"}, or the result of [RegisterOptions.Options].
-// If the client has several registrations of one shared procedure, the newest answers.
+// Register registers a procedure until Unregister is called or the client is closed. options are REGISTER options, such as
+// {"invoke": "roundrobin"} or the result of [RegisterOptions.Options]. If the client has several registrations of one shared
+// procedure, the newest handles the calls.
 func (c *Client) Register(ctx context.Context, procedure string, handler Handler, options ...Options) (*Registration, error) {
 	r := &Registration{handler: handler, number: c.registrations.Add(1)}
 	r.init(c, wamp.Register, procedure, options)
@@ -100,8 +100,8 @@ func (c *Client) Register(ctx context.Context, procedure string, handler Handler
 	return r, nil
 }
 
-// Unregister ends the registration, even if ctx has ended: that limits only the wait for the router.
-// Calls that are being answered go on.
+// Unregister ends the registration, even if ctx has ended: ctx limits only the wait for the router's answer. Running
+// handlers continue.
 func (r *Registration) Unregister(ctx context.Context) error { return r.release(ctx) }
 
 func (r *Registration) addTo(s *session, id wamp.ID) {
@@ -118,7 +118,7 @@ func (r *Registration) removeFrom(s *session, id wamp.ID) {
 	}
 }
 
-// answering returns the registration that answers the invocations of an id, or nil. Called with s.mu held.
+// registrationFor returns the Registration that handles the invocations for a registration id, or nil. s.mu must be held.
 func (s *session) answering(id wamp.ID) *Registration {
 	if all := s.procedures[id]; len(all) > 0 {
 		return all[len(all)-1]
@@ -126,7 +126,8 @@ func (s *session) answering(id wamp.ID) *Registration {
 	return s.leaving[id]
 }
 
-// invoked answers an INVOCATION, here where its handler returns soon. It reports whether this goroutine goes on reading.
+// handleInvocation runs the handler for an INVOCATION and sends its answer. The handler runs on the reader goroutine unless
+// it has recently been slow. The result is false if another goroutine has taken over reading.
 func (s *session) invoked(m *wamp.Message) bool {
 	s.mu.Lock()
 	r := s.answering(m.ID)
@@ -150,7 +151,7 @@ func (s *session) invoked(m *wamp.Message) bool {
 		return true
 	}
 	reads := s.guard.run(&r.kind, i)
-	if reads && s.conn.Full() { // answering may wait
+	if reads && s.conn.Full() { // the reader must not block on a full send queue
 		go i.answer(false)
 		return true
 	}
@@ -179,7 +180,8 @@ func (i *Invocation) serve() {
 	i.answer(false)
 }
 
-// answer sends what the handler returned. reads says that this goroutine reads from the connection.
+// answer sends the handler's result or error, and removes the invocation from its session. reads is true if the caller is
+// the reader goroutine, which must not block.
 func (i *Invocation) answer(reads bool) {
 	canceled := i.ctx.Err()
 	i.ctx.cancel(context.Canceled)
@@ -197,8 +199,8 @@ func (i *Invocation) answer(reads bool) {
 	s.mu.Unlock()
 }
 
-// reply sends the result or the error. Encoding them runs methods of the application, which can panic as a
-// handler can: MarshalJSON of a result, or Error of a nil pointer.
+// reply sends the handler's result or error. It recovers from panics, because encoding runs application code, such as a
+// result's MarshalJSON or the Error method of a nil pointer.
 func (i *Invocation) reply(reads bool, canceled error) {
 	defer func() {
 		if value := recover(); value != nil {
@@ -221,7 +223,7 @@ func (i *Invocation) reply(reads bool, canceled error) {
 	}
 }
 
-// results sorts what a handler returned.
+// splitResults converts a handler's return value to the arguments of a YIELD.
 func results(v any) (content, error) {
 	switch v := v.(type) {
 	case nil:
@@ -234,7 +236,7 @@ func results(v any) (content, error) {
 	return sorted([]any{v})
 }
 
-// yield sends a result, or a part of it.
+// yield sends a YIELD with a final or progressive result. reads is true if the caller is the reader goroutine.
 func (s *session) yield(id wamp.ID, what *content, reads bool) (err error) {
 	b := scratches.Get().(*scratch)
 	defer b.free()
@@ -272,7 +274,8 @@ func toAnswer(err, canceled error) *Error {
 	return e
 }
 
-// answerURI returns the URI of the result of toAnswer. It does not call the method Error, which can panic.
+// answerURI returns the error URI that a caller receives for a handler's err. canceled is the error of the handler's
+// context. It does not call err.Error, which can panic.
 func answerURI(err, canceled error) string {
 	e, chosen := errors.AsType[*Error](err)
 	switch {

@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	// leastRenewalPause and leastRetryPause are the shortest pauses after a renewal, and after an attempt that has failed.
+	// minRenewalPause is the shortest pause after a successful token renewal, and minRenewalRetryPause after any other
+	// attempt.
 	leastRenewalPause = 100 * time.Millisecond
 	leastRetryPause   = time.Second
 )
 
-// renewal keeps the token of one session fresh. It belongs to one goroutine.
+// renewal replaces a session's token before the token expires. Only one goroutine uses it.
 type renewal struct {
 	s       *session
 	expires time.Time
@@ -24,7 +25,8 @@ type renewal struct {
 	retries retryLog
 }
 
-// startRenewal presents fresh tokens while the session is in use, if the router takes them and the log-in has a source.
+// startRenewal starts the goroutine that renews the session's token, if the router has announced the token's expiry and the
+// Login can supply new tokens. token is the ticket of the log-in.
 func (s *session) startRenewal(token string) {
 	login := s.c.cfg.Login
 	if s.abilities.TokenExpiresIn == 0 || login == nil || login.freshTicket == nil {
@@ -42,7 +44,8 @@ func (r *renewal) run() {
 	}
 }
 
-// attempt presents the source's token if that is a new one, and returns the time until the next attempt.
+// attempt fetches a token from the Login, and sends it to the router if it is new. It returns the time until the next
+// attempt.
 func (r *renewal) attempt() time.Duration {
 	soon := max(time.Until(r.expires)/10, leastRetryPause)
 	c := r.s.c
@@ -53,7 +56,7 @@ func (r *renewal) attempt() time.Duration {
 		r.report(err)
 		return soon
 	}
-	if token == r.used { // many sources replace a token only shortly before it expires
+	if token == r.used { // many token sources return a new token only shortly before the old one expires
 		return soon
 	}
 	err = r.present(token)
@@ -84,7 +87,7 @@ func (r *renewal) present(token string) error {
 	return nil
 }
 
-// report reports an error unless the end of the session has caused it.
+// report passes a failed renewal to Config.OnError, unless the end of the session caused it.
 func (r *renewal) report(err error) {
 	if r.s.ctx.Err() == nil && !errors.Is(err, errGone) && !errors.Is(err, ErrLost) {
 		r.retries.failed(fmt.Errorf("the token was not renewed: %w", err))

@@ -12,35 +12,40 @@ import (
 )
 
 // A router that ends a session hands back the calls that have reached no callee: with an ERROR, or by leaving them
-// without an answer at GOODBYE. The goroutine that reads the connection lists each as a repeat of that session. The next
-// session gives the repeats their turns, one at a time and in the order of their request ids. New calls and events wait
-// until that is over (P7), unless the session has a hold.
+// unanswered at GOODBYE. The reader goroutine records each such call as a repeat. The next session resends the repeats one
+// at a time, in the order of their request ids. New calls and events wait until all are sent, to keep their order (guarantee
+// P7). If the session has a repeatGate, only calls of the same procedures wait.
 
-// repeatPolicy selects the calls that are repeated in the next session.
+// repeatPolicy determines whether a call that a stopping router has not executed is resent, in order, in the next session.
 type repeatPolicy uint8
 
 const (
-	// noRepeat is for requests that concern one session, or whose order does not matter.
+	// noRepeat excludes a request from ordered resending. It is for requests that are tied to one session, or whose order
+	// does not matter.
 	noRepeat repeatPolicy = iota
-	// repeatInMove does not repeat a call that is refused outside a move, since no other router may be left.
+	// repeatInMove resends a refused call only if the client has moved to another router. Without a move, no other router
+	// may be left.
 	repeatInMove
 	repeatAlways
 )
 
-// repeat is the position of a call that a session has handed back. The call must end it with content.endRepeat.
+// repeat is a call's position in the queue of calls that the next session resends. Later calls wait for it, so the call must
+// either be resent or give up the position with content.endRepeat.
 type repeat struct {
 	from    *session
 	request wamp.ID
 	uri     string
-	// prefix is what all URIs of the called procedure begin with, if hasPrefix is set.
+	// prefix is the common prefix of all URIs that match the called procedure's pattern. It is valid only if hasPrefix is
+	// true.
 	prefix    string
 	hasPrefix bool
-	// turn gets the next session when the earlier repeats have been sent.
+	// ready receives the next session once all earlier calls have been resent.
 	turn chan *session
 	done chan struct{}
 }
 
-// handsBack reports whether a call that has ended in err is to be repeated in the next session. m may be nil.
+// shouldRepeat reports whether a call that failed with err should be resent in the next session. m is the router's ERROR, or
+// nil if no answer arrived.
 func (s *session) handsBack(m *wamp.Message, err error, policy repeatPolicy) bool {
 	if policy == noRepeat || err == nil {
 		return false
@@ -57,8 +62,8 @@ func (s *session) handsBack(m *wamp.Message, err error, policy repeatPolicy) boo
 	return s.moved || marked && policy == repeatAlways
 }
 
-// addRepeat lists a call that the session has handed back. It returns nil if the next session has already taken the list.
-// The call is then repeated like a new one. refusal is the router's ERROR, or nil.
+// addRepeat queues an unexecuted call for resending in the next session. It returns nil if the next session has already
+// taken the queue; the call is then sent like a new call. refusal is the router's ERROR, or nil.
 func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) *repeat {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,7 +83,8 @@ func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) 
 	return r
 }
 
-// takeRepeats returns the repeats of a session that is no longer current, in their order.
+// takeRepeats removes and returns the calls to resend, sorted by request id. It blocks until the list is complete. s must no
+// longer be the current session.
 func (s *session) takeRepeats() []*repeat {
 	if s.repeating.Load() {
 		<-s.repeated
@@ -98,7 +104,8 @@ func (s *session) takeRepeats() []*repeat {
 	return repeats
 }
 
-// replace makes requests go to the session next, beginning with the repeats of old.
+// replace makes next the current session, and starts a goroutine that lets the unexecuted calls of old be resent there, in
+// order.
 func (c *Client) replace(old, next *session) {
 	next.hold = c.holdAfter(old)
 	next.repeated = make(chan struct{})
@@ -121,8 +128,9 @@ func (c *Client) replace(old, next *session) {
 	}()
 }
 
-// sessionFor returns the session for a call or an event, when all that must precede it has been sent. connecting limits
-// the wait for a connection, and must end with ctx. Unless there is an error, session.ship or endRepeat must follow.
+// sessionFor returns the session in which to send a call or event, once the calls that must precede it have been resent.
+// connecting limits the wait for a connection, and must end when ctx ends. On success, the caller must call
+// session.encodeAndSend or body.endRepeat.
 func (c *Client) sessionFor(ctx, connecting context.Context, o order, what *content) (*session, error) {
 	if what.repeat != nil {
 		s, err := what.repeat.awaitTurn(ctx, connecting)
@@ -138,7 +146,8 @@ func (c *Client) sessionFor(ctx, connecting context.Context, o order, what *cont
 	return s, s.awaitRepeats(ctx, o, what)
 }
 
-// awaitRepeats returns when a new request may be sent in a session that has repeats.
+// awaitRepeats blocks a new request until the previous session's calls have been resent, unless s.gate allows the request to
+// overtake them.
 func (s *session) awaitRepeats(ctx context.Context, o order, what *content) error {
 	if s.hold != nil {
 		if err := s.c.await(ctx, s.hold.listed); err != nil {
@@ -193,18 +202,20 @@ func (r *repeat) awaitTurn(ctx, connecting context.Context) (*session, error) {
 	}
 }
 
-// shipRepeat is ship for a repeat that has its turn.
+// sendRepeat resends a call that is at the head of the resend queue, and then unblocks the next call.
 func (s *session) shipRepeat(ctx context.Context, o order, what *content, r receiver) (wamp.ID, error) {
 	defer close(what.repeat.done)
-	what.repeat = nil // beforehand, since the answer may come before ship returns
+	// Clear it first, since the answer may arrive before encodeAndSend returns.
+	what.repeat = nil
 	id, err := s.ship(ctx, o, what, r)
 	if errors.Is(err, errGone) {
-		what.repeat = s.addRepeat(wamp.MaxID, o.uri, nil) // behind the repeats that this session has sent
+		// This session has ended too. Queue the call behind those that it has already resent.
+		what.repeat = s.addRepeat(wamp.MaxID, o.uri, nil)
 	}
 	return id, err
 }
 
-// endRepeat gives up the position of a call that is not sent again, if it has one.
+// endRepeat gives up the call's position in the resend queue, if it has one, so that later calls can proceed.
 func (c *content) endRepeat() {
 	if c.repeat != nil {
 		close(c.repeat.done)

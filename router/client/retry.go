@@ -26,25 +26,26 @@ const (
 // errCallTimeout is the cause of a context that has ended at CallOptions.Timeout.
 var errCallTimeout = errors.New("CallOptions.Timeout has passed")
 
-// attempts is a call with CallOptions, which may be sent several times.
+// retryingCall is the state of a call with CallOptions, which may be sent several times.
 type attempts struct {
 	c         *Client
 	procedure string
 	what      content
 	options   CallOptions
 
-	// timeoutAt is the end of CallOptions.Timeout, or zero.
+	// timeoutAt is the time at which CallOptions.Timeout expires, or zero without a Timeout.
 	timeoutAt time.Time
-	// patient is the context in which a call waits for a router that marks timeouts. It ends a little after
-	// timeoutAt, because only the router's error shows whether a callee got the call. It is nil without a Timeout.
+	// graceCtx limits the wait for an answer if the router marks the timeouts of unexecuted calls. It ends a little after
+	// timeoutAt, because only the router's error shows whether a callee received the call. It is nil without a Timeout.
 	patient context.Context
-	// mayHaveRun is set once an attempt has ended in anything but a refusal.
+	// mayHaveRun is true once an attempt has failed in a way that leaves open whether a callee executed it.
 	mayHaveRun bool
-	// streamed is set once a progressive result was delivered. A repeat would deliver it again.
+	// streamed is true once a progressive result was delivered. The call is then not retried, because a retry would deliver
+	// that result again.
 	streamed bool
 }
 
-// callWithOptions is Call for arguments that include CallOptions.
+// callWithOptions makes a call whose arguments include CallOptions, and applies their timeout and retries.
 func (c *Client) callWithOptions(ctx context.Context, procedure string, what content) (*Result, error) {
 	a := &attempts{c: c, procedure: procedure, what: what, options: *what.call}
 	if a.options.Timeout < 0 {
@@ -75,7 +76,8 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, what con
 	if what.progress != nil {
 		a.what.progress = func(part *Result) {
 			if !a.streamed {
-				endPatience() // the router's timeout begins anew with each result
+				// The router restarts its timeout with each progressive result, so stop waiting for its timeout error.
+				endPatience()
 			}
 			a.streamed = true
 			what.progress(part)
@@ -107,7 +109,8 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 		firstLoss := a.mayHaveRun && !hadRun
 		routerStops := errors.Is(err, errGone) || errors.Is(err, ErrUnavailable) && s.isMoving()
 		if !limited && (firstLoss || routerStops) {
-			lastRepeat = lastRepeat.Add(time.Since(sent)) // however long such an attempt took, it leaves time for another
+			// Do not count this attempt against the retry time, so that even a long call can be retried.
+			lastRepeat = lastRepeat.Add(time.Since(sent))
 		}
 		if errors.Is(err, errGone) {
 			continue
@@ -142,7 +145,7 @@ func (a *attempts) connect(ctx context.Context, lastRepeat time.Time) (*session,
 	return s, err
 }
 
-// send makes one attempt.
+// send sends the call once in s, and waits for its answer. It updates a.mayHaveRun.
 func (a *attempts) send(ctx context.Context, s *session) (*Result, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -173,7 +176,8 @@ func (a *attempts) mayRepeat(s *session, err error) bool {
 		return false
 	}
 	if s.Address == testAddress && errors.Is(err, ErrNoSuchProcedure) {
-		return false // a test that lacks a stand-in fails at once
+		// In clienttest, fail at once if the test has not faked the procedure.
+		return false
 	}
 	if addresses(a.procedure, a.what.options) && isFinal(err) {
 		return false

@@ -5,13 +5,13 @@ import "log/slog"
 // maxLoggedErrors bounds the memory of a retryLog. Errors can differ at each attempt, for example in a local port.
 const maxLoggedErrors = 256
 
-// retryLog reports the failures of one loop of attempts, and belongs to its goroutine. A program's Config.OnError gets each
-// failure. The default log of a Service gets each distinct error once, and a line when the failures are over.
+// retryLog reports the failures of one retry loop, and is used only by that loop's goroutine. A program's own Config.OnError
+// receives every failure. A Service without one logs each distinct error once, and logs the recovery.
 type retryLog struct {
 	client *Client
 	// subject names the goal of the attempts, such as "connection".
 	subject string
-	// logged has the texts of the errors since the last success. It stays nil unless Client.logsRetries is set.
+	// logged is the set of error texts since the last success. It stays nil unless Client.logsRetries is set.
 	logged map[string]bool
 }
 

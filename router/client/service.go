@@ -18,27 +18,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/redact"
 )
 
-// Service is a program's part in a WampService: its procedures, background jobs and subscriptions, and the calls that it
-// makes. A program that only calls or subscribes is a Service without procedures. For two WampServices, use two.
+// Service runs one instance of a WampService: its procedures, background jobs and subscriptions, and the calls that it
+// makes. A program that only calls or subscribes uses a Service without procedures. For two WampServices, use two Services.
 //
-// Declare everything before [Service.Run]. A Service waits for the routers, spreads over them, reconnects, and stops
-// without failing a call. It logs with log/slog.
+// Declare all procedures, jobs, subscriptions and hooks before [Service.Run]. A Service waits until a router is reachable,
+// picks one at random, reconnects, and stops without failing a call. It logs with log/slog.
 type Service struct {
 	client *Client
-	// invalid is the error of the configuration, which Run returns.
+	// configErr is non-nil if the configuration is invalid. Run returns it.
 	invalid error
 	ready   chan struct{}
-	// anchors are the procedures in the order of their declaration.
+	// leaseCandidates lists the procedures that lease requests may name, in the order of their declaration.
 	anchors anchors
-	// served is set when the jobs have returned for good.
+	// jobsStopped is true once the jobs have returned and will not be restarted.
 	served atomic.Bool
 	// unregistered is set when the service begins to unregister.
 	unregistered atomic.Bool
-	// earlyCalls counts the open calls that began before answered was set, and lateCalls the others.
+	// earlyCalls counts the open outgoing calls that began before drained was set, and lateCalls those that began
+	// afterwards. A stop waits for early calls without a limit, and for late calls only for eventGrace.
 	earlyCalls, lateCalls atomic.Int64
-	// runningHandlers counts the running handlers of procedures, including those of local calls and of lost sessions.
+	// runningHandlers counts the running procedure handlers, including handlers that callLocally runs and handlers whose
+	// session was lost.
 	runningHandlers atomic.Int64
-	// readings has the *Subscription of each loop over Events as a key.
+	// eventReaders is the set of the running Events loops. Its keys are their *Subscription values.
 	readings sync.Map
 
 	mu sync.Mutex
@@ -46,23 +48,24 @@ type Service struct {
 	started       bool
 	procedures    []declaration
 	subscriptions []declaration
-	// subscribed has the latest subscription of each declaration.
+	// subscribed holds the most recent Subscription for each entry of subscriptions.
 	subscribed []*atomic.Pointer[Subscription]
 	jobs       []*job
 	hooks      hooks
-	// handlers are those of the procedures that are no pattern, by URI.
+	// handlers maps the URI of each exact-match procedure to its handler.
 	handlers   map[string]Handler
 	signatures []Signature
-	// answered is set when the handlers of procedures have finished.
+	// drained is true once the stopping service has unregistered and answered its remaining invocations.
 	answered bool
-	// closing is set when the handlers have finished. No call begins from then on.
+	// closing is true once the stopping service has also waited for its event handlers. New outgoing calls are then refused.
 	closing bool
-	// calls has the early calls, for which a stop waits without a limit.
+	// calls tracks the outgoing calls that began before drained was set. A stop waits for them without a time limit.
 	calls sync.WaitGroup
 }
 
-// NewService returns a service with the configuration of [ConfigFromEnv], Spread, and a MaxBackoff of 1 s. The functions
-// can change the configuration. It does not connect; an error in the configuration is returned by Run.
+// NewService returns a service with the configuration of [ConfigFromEnv], with Spread set and a MaxBackoff of 1 s. The
+// configure functions can change that configuration. NewService does not connect; Run returns any error in the
+// configuration.
 func NewService(configure ...func(*Config)) *Service {
 	cfg, err := ConfigFromEnv()
 	cfg.Spread = true
@@ -89,7 +92,7 @@ func NewService(configure ...func(*Config)) *Service {
 	}
 }
 
-// checkAddresses returns an error for addresses that no further attempt could connect to.
+// checkAddresses returns an error if addresses is empty or contains a malformed URL, since retrying could never succeed.
 func checkAddresses(addresses []string) error {
 	if len(addresses) == 0 {
 		return errNoAddress
@@ -116,8 +119,9 @@ func (s *Service) Client() *Client { return s.client }
 // Ready returns a channel that is closed when Run has registered and subscribed to everything for the first time.
 func (s *Service) Ready() <-chan struct{} { return s.ready }
 
-// Call is [Client.Call] with [CallOptions].Retry: it repeats a call that was not executed. A service that stops waits for it.
-// In a handler, pass the handler's context: a call to the service's own procedure then stays in this instance while it stops.
+// Call is like [Client.Call], but always sets [CallOptions].Retry: it repeats a call that was not executed. A stopping
+// service waits for the call to end. In a handler, pass the handler's context: while the service stops, a call to one of its
+// own procedures then runs in this instance.
 func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *Result, err error) {
 	what, err := sortedForCall(args)
 	if err != nil {
@@ -142,7 +146,8 @@ func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *R
 	if !ok {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
-	if !early && s.handlers[procedure] != nil { // it is unregistered, so repeats could use up the time of the event handlers
+	// The service has unregistered this procedure, so retries could use up the grace period of the event handlers.
+	if !early && s.handlers[procedure] != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
 	result, err := s.client.callWithOptions(ctx, procedure, what)
@@ -158,7 +163,8 @@ func (s *Service) hasStarted() bool {
 	return s.started
 }
 
-// beginCall counts an open call, unless the service is closing. early is the argument for endCall.
+// beginCall records an outgoing call, so that a stop waits for it. ok is false if the service is closing and refuses new
+// calls. Otherwise the caller must pass early to endCall.
 func (s *Service) beginCall() (early, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -183,7 +189,7 @@ func (s *Service) endCall(early bool) {
 	s.calls.Done()
 }
 
-// Publish is [Client.Publish].
+// Publish publishes an event with the service's client. See [Client.Publish].
 func (s *Service) Publish(ctx context.Context, topic string, args ...any) error {
 	return s.client.Publish(ctx, topic, args...)
 }
@@ -235,7 +241,8 @@ func (s *Service) Run(ctx context.Context) error {
 	return err
 }
 
-// serve returns when ctx has ended or the service has failed, and the lease is released.
+// serve registers, subscribes and runs the jobs. It returns once parent has ended or the service has failed, and the lease
+// is released.
 func (s *Service) serve(parent context.Context) error {
 	var watchers sync.WaitGroup
 	defer watchers.Wait()
@@ -248,7 +255,7 @@ func (s *Service) serve(parent context.Context) error {
 	s.bindAll(ctx, fail, &watchers)
 	if len(s.jobs) > 0 {
 		once := func(on *session) error { return s.anchors.leaseOnce(ctx, on, s.runJobs) }
-		_ = s.client.repeatLease(ctx, nil, once, s.untilNextJob) // it fails only if the client is closed
+		_ = s.client.repeatLease(ctx, nil, once, s.untilNextJob) // leaseLoop fails only if the client is closed
 	}
 	select {
 	case <-ctx.Done():
@@ -261,7 +268,8 @@ func (s *Service) serve(parent context.Context) error {
 	return context.Cause(ctx)
 }
 
-// finish hands over, unregisters, and waits for the handlers and then for the service's own calls.
+// finish shuts the service down: it hands over to a standby, unregisters, waits for the handlers and then for the service's
+// outgoing calls, and closes the client.
 func (s *Service) finish(ctx context.Context) {
 	s.client.handOver(ctx)
 	s.unregistered.Store(true)
@@ -277,12 +285,12 @@ func (s *Service) finish(ctx context.Context) {
 	s.mu.Unlock()
 	s.calls.Wait()
 	left = waitWhile(left, func() bool { return s.lateCalls.Load() > 0 })
-	left = s.finishEvents(left) // those that have arrived during the calls
+	left = s.finishEvents(left) // events that arrived during the wait for the calls
 	if s.lateCalls.Load() > 0 {
 		s.client.abandonRequests()
 	}
 	s.client.Close()
-	s.finishEvents(left) // those that have crossed GOODBYE
+	s.finishEvents(left) // events that were in transit when GOODBYE was sent
 	if n := s.runningHandlers.Load(); n > 0 {
 		slog.Warn("WAMP service has stopped before its handlers returned", "handlers", n)
 	}
@@ -293,7 +301,8 @@ func (s *Service) finish(ctx context.Context) {
 	}
 }
 
-// eventPatience is how long a stop waits for event handlers in all. One may be sending to a channel that nobody reads any more.
+// eventGrace is the total time for which a stopping service waits for event handlers. The wait needs a limit because a
+// handler may be blocked on a channel that is no longer read.
 const eventPatience = 5 * time.Second
 
 // finishEvents waits until the events that have arrived are handled and the remaining handlers of procedures have returned.
@@ -311,8 +320,9 @@ func waitWhile(limit time.Duration, busy func() bool) time.Duration {
 	return time.Until(deadline)
 }
 
-// endBusySubscriptions ends the subscriptions whose handlers are running, and reports whether there are any. The others
-// stay, since a handler or an open call may depend on their events. For that reason all stay while an early call is open.
+// endBusySubscriptions ends the subscriptions whose handlers are running, and reports whether there are any. It keeps idle
+// subscriptions, since a handler or an open call may depend on their events. For the same reason it ends none while
+// s.earlyCalls is above zero.
 func (s *Service) endBusySubscriptions() (busy bool) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()

@@ -16,77 +16,88 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// parting is how long a router may take to answer GOODBYE, or to close the connection after its own.
+// goodbyeTimeout is how long the client keeps a connection open after either side has sent GOODBYE.
 const parting = 2 * time.Second
 
-// receiver is told how a request ended: once, by the goroutine that reads, with the answer or with the reason why none
-// will come. The answer is valid until it returns. It reports whether that goroutine still is the one that reads.
+// receiver receives the outcome of a request. The reader goroutine calls answered for each progressive result, and then once
+// with either the final answer m, or the reason err why none will come. m is valid only until answered returns. answered
+// returns false if another goroutine has taken over reading.
 type receiver interface {
 	answered(s *session, request wamp.ID, m *wamp.Message, err error) bool
 }
 
-// session is one joined connection.
+// session is one WAMP session on one connection, with its open requests and invocations. A Client opens a new session at
+// each reconnect.
 type session struct {
 	Session
 	c       *Client
 	at      int // index of Address in Config.Addresses
 	conn    transport.Conn
 	silence *silenceWatch // nil if Config.SilenceTimeout does not apply
-	// abilities are those that the router has announced.
+	// abilities holds the features and limits that the router announced in WELCOME.
 	abilities abilities.Abilities
-	// handsOver reports that the router has the procedure wamp.service.leave.
+	// supportsLeave is true if the router offers the procedure wamp.service.leave.
 	handsOver bool
 	format    wamp.Format
 	guard     *guard
-	answers   kind // of functions that take answers
+	answers   kind // records whether the callbacks of Client.Go have been slow
 	m         wamp.Message
 
-	ctx   context.Context // ends when the router said GOODBYE, after a move, and with the session
+	// ctx ends when the router sends GOODBYE, the client has moved to another router, or the session ends.
+	ctx   context.Context
 	leave context.CancelFunc
 	ended chan struct{} // closed when the connection is closed and all requests have ended
 	// restored is closed when each registration and subscription of earlier sessions has been requested and answered.
 	restored chan struct{}
-	// repeating is set while the session sends the repeats of the previous one. repeated is closed after that.
+	// repeating is true while this session resends the previous session's unexecuted calls. repeated is closed when all are
+	// sent.
 	repeating atomic.Bool
 	repeated  chan struct{}
-	// hold is nil unless the repeats wait for the preparation of this session. It is set before requests go to the session.
+	// gate, if not nil, delays the resent calls until this session is set up. It is assigned before the session becomes
+	// current.
 	hold *hold
 
 	mu      sync.Mutex
 	last    wamp.ID
 	open    table[receiver]
 	serving table[*Invocation]
-	// procedures and topics are what is registered and subscribed to here, by the ids of the router.
-	// No list is empty. Registrations are sorted by age, and the newest one answers.
+	// procedures and topics map the router's registration and subscription ids to the client's objects that share each id.
+	// No list is empty. Registrations are sorted oldest first, and the newest handles the invocations.
 	procedures map[wamp.ID][]*Registration
 	topics     map[wamp.ID][]*Subscription
-	// leaving has the last registration of an id, which answers until the router has confirmed its end.
+	// unregistering maps an id to the last Registration that used it, which keeps handling invocations until UNREGISTERED
+	// arrives.
 	leaving map[wamp.ID]*Registration
 	asked   map[target]*awaited
-	left    bool // one side sent GOODBYE
-	// stops: the router sent GOODBYE because it stops, and answers what it has begun. again: it has done so, and requests
-	// without an answer can be made again.
+	left    bool // true once either side has sent GOODBYE, or the session has ended
+	// routerStopping is true if the router sent GOODBYE because it is stopping; it still answers the requests that it has
+	// begun. mayResend is true once its second GOODBYE confirms that it has done so, and unanswered requests can be sent
+	// again.
 	stops, again bool
 	over         bool
 	why          error
-	idle         chan struct{} // closed when no invocation is served any more
-	// successor is nil before the notice of a move. It gets the next session, or nil, when the move has ended.
+	idle         chan struct{} // closed when the last running invocation is answered
+	// successor is nil until the router asks the client to move to another router. When the move has ended, it receives the
+	// new session, or nil.
 	successor chan *session
-	// moved reports that the session takes no request but the last step of its move.
+	// moved is true if the client is switching to another router, and this session accepts no request except the final call
+	// of move.Procedure.
 	moved bool
-	// repeats are the calls that the session has handed back. None is added once the next session has set repeatsTaken.
+	// repeats lists the unexecuted calls to resend in the next session. Nothing is added once takeRepeats has set
+	// repeatsTaken.
 	repeats      []*repeat
 	repeatsTaken bool
 }
 
-// scratch is what encoding a message needs.
+// scratch holds the reusable buffers for encoding and sending one message.
 type scratch struct {
 	m   wamp.Message
 	b   []byte
 	via backlog.Via
 }
 
-const mostKept = 64 << 10 // bytes of a buffer that is used again
+// maxPooledBuffer is the capacity in bytes above which a buffer is not reused.
+const mostKept = 64 << 10
 
 var scratches = sync.Pool{New: func() any { return new(scratch) }}
 
@@ -98,7 +109,7 @@ func (b *scratch) free() {
 	scratches.Put(b)
 }
 
-// request sends m, which gets an id, and has r told of the answer; nil: there will be none.
+// request assigns a request id to b.m, sends it, and returns the id. r receives the answer, and is nil if none is expected.
 func (s *session) request(b *scratch, r receiver) (wamp.ID, error) {
 	s.mu.Lock()
 	id, err := s.requestLocked(b, r)
@@ -113,10 +124,10 @@ func (s *session) requestLocked(b *scratch, r receiver) (wamp.ID, error) {
 	}
 	s.last++
 	b.m.Request = s.last
-	// While the goroutine that reads is at work the message is left to it: the calls that follow several answers
-	// share a write then. A function of the application may keep it for a while, so only Go, which is called there,
-	// leaves it messages then. Else, where nothing is open, it is written at once, and otherwise by the connection's
-	// writer, which takes several messages together.
+	// Choose which goroutine writes the message. While the reader goroutine is processing input, it writes the message
+	// afterwards, so that the calls triggered by several answers share one write. Application code may hold the reader up,
+	// so while such code runs, only Client.Go (which callbacks call) leaves messages to the reader. In all other cases the
+	// message is written at once if no request is open, and otherwise by the connection's writer, which batches messages.
 	_, async := r.(*async)
 	if b.via.Soon = async || !s.guard.busy(); s.open.n > 0 {
 		b.via.Busy()
@@ -149,8 +160,8 @@ func (s *session) checkSize(m *wamp.Message) error {
 	return nil
 }
 
-// refused returns the error of a request that was not sent. A connection that is closed is no error: requests go to
-// the next.
+// handleSendError returns the error for a request that could not be sent. If the connection is closed, it makes new requests
+// wait for the next session and returns errNotBegun, so that the request is retried there.
 func (s *session) refused(err error) error {
 	if errors.Is(err, transport.ErrClosed) {
 		s.c.lose(s)
@@ -159,7 +170,7 @@ func (s *session) refused(err error) error {
 	return err
 }
 
-// forget drops a request that nobody waits for any more. It reports false when the answer is here already.
+// forget removes an open request, so that its answer is ignored. It returns false if the request has already ended.
 func (s *session) forget(id wamp.ID) bool {
 	s.mu.Lock()
 	_, ok := s.open.take(id)
@@ -167,10 +178,10 @@ func (s *session) forget(id wamp.ID) bool {
 	return ok
 }
 
-// send sends a message that is no request.
+// send sends a message that needs no new request id and expects no answer. It ignores errors.
 func (s *session) send(m *wamp.Message) { _ = s.conn.Send(m) }
 
-// read handles what comes, until the connection ends or another goroutine goes on reading.
+// read reads and dispatches incoming messages, until the connection ends or another goroutine takes over reading.
 func (s *session) read() {
 	for {
 		frame, err := s.conn.ReadMessage()
@@ -194,7 +205,8 @@ func (s *session) read() {
 	}
 }
 
-// handle reports whether this goroutine goes on reading.
+// handle dispatches one incoming message. reads is false if another goroutine has taken over reading. An error ends the
+// session.
 func (s *session) handle(m *wamp.Message) (reads bool, err error) {
 	switch m.Type {
 	case wamp.Result, wamp.Error, wamp.Published, wamp.Registered, wamp.Subscribed, wamp.Unsubscribed, wamp.Unregistered:
@@ -220,7 +232,7 @@ func (s *session) handle(m *wamp.Message) (reads bool, err error) {
 	return true, nil
 }
 
-// progressing reports whether a RESULT is not the last one.
+// isProgressive reports whether m is a progressive RESULT, which further results follow.
 func progressing(m *wamp.Message) bool {
 	if m.Type != wamp.Result || len(m.Dict.Raw) < len("progress") {
 		return false
@@ -245,14 +257,15 @@ func (s *session) answer(m *wamp.Message) bool {
 	if part {
 		s.farewell()
 	}
-	if !ok { // canceled
+	if !ok { // the request was canceled
 		return true
 	}
 	return r.answered(s, m.Request, m, nil)
 }
 
-// goodbye takes a GOODBYE of the router: the answer to ours, or its own. Then the client goes elsewhere at once, and says
-// GOODBYE itself when the answers that are missing have come.
+// handleGoodbye handles a GOODBYE from the router. If it follows an earlier GOODBYE of either side, the returned error ends
+// the session. Otherwise the client reconnects at once, and replies with GOODBYE; a stopping router gets that reply only
+// after it has answered the open requests.
 func (s *session) goodbye(m *wamp.Message) error {
 	why := newGoodbye(m)
 	s.c.lose(s)
@@ -262,7 +275,8 @@ func (s *session) goodbye(m *wamp.Message) error {
 	if already {
 		s.again = s.stops && m.URI == wamp.CloseGoodbyeAndOut
 	} else {
-		// This project's routers begin nothing after GOODBYE, answer what they have begun, and then send a second one.
+		// After GOODBYE, this project's routers begin no new request, answer those that they have begun, and then send a
+		// second GOODBYE.
 		s.stops = strings.HasPrefix(s.agent, "wamp-router/") && m.URI == wamp.CloseSystemShutdown
 		s.why = why
 	}
@@ -292,7 +306,8 @@ func (s *session) farewell() {
 	s.send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut})
 }
 
-// part says GOODBYE. The session ends when the router has answered, or soon.
+// beginClose sends GOODBYE, or closes the connection if a GOODBYE was already sent. The session ends when the router
+// replies, or after goodbyeTimeout.
 func (s *session) part() {
 	s.mu.Lock()
 	already := s.left || s.over
@@ -306,7 +321,8 @@ func (s *session) part() {
 	time.AfterFunc(parting, s.conn.Close)
 }
 
-// end ends the session and every request in it.
+// end closes the connection, fails the open requests, and cancels the running invocations. err is the reason, unless a
+// GOODBYE has given one.
 func (s *session) end(err error) {
 	s.c.lose(s)
 	s.conn.Close()
@@ -340,7 +356,7 @@ func (s *session) end(err error) {
 	close(s.ended)
 }
 
-// dismissed reports whether the router said that it stops.
+// isRouterStopping reports whether the router has sent GOODBYE because it is shutting down.
 func (s *session) dismissed() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -354,7 +370,7 @@ func (s *session) reason() error {
 	return s.why
 }
 
-// quiet waits until no invocation is served.
+// awaitIdle blocks until all running invocations are answered, or the session or ctx ends.
 func (s *session) quiet(ctx context.Context) error {
 	s.mu.Lock()
 	if s.serving.n == 0 {

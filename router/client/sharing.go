@@ -6,10 +6,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A router gives a session the same id each time that it subscribes to a topic or registers a shared procedure, and one
-// request ends that id. So the client sends that request only when no binding has the id or may be about to get it.
+// A router gives a session the same id each time that it subscribes to a topic or registers a shared procedure, and a single
+// UNSUBSCRIBE or UNREGISTER ends that id. So the client sends that message only when no Registration or Subscription uses
+// the id or may be about to receive it.
 
-// target names the bindings that can share an id.
+// target identifies a procedure or topic with its match policy. The router may give all bindings with the same target the
+// same id.
 type target struct {
 	what wamp.MessageType // REGISTER or SUBSCRIBE
 	key  string
@@ -17,14 +19,16 @@ type target struct {
 
 func (b *binding) target() target { return target{b.what, b.key()} }
 
-// awaited is the state of a target while the program waits for answers about it.
+// pendingBind tracks the REGISTER or SUBSCRIBE requests in flight for one procedure or topic.
 type awaited struct {
 	requests int
-	// spare are ids that were given up meanwhile. Those that no answer has taken over are ended after the last request.
+	// released holds the ids that lost their last user while requests were in flight. After the last answer, the ids that
+	// are still unused are unregistered or unsubscribed.
 	spare map[wamp.ID]bool
 }
 
-// beginAsking keeps the ids of a target at the router until endAsking.
+// beginBind records a REGISTER or SUBSCRIBE in flight for t. Until the matching endBind, no id of t is ended at the router,
+// because the answer may carry the same id.
 func (s *session) beginAsking(t target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -49,8 +53,9 @@ func (s *session) endAsking(t target) {
 	}
 }
 
-// giveUp ends an id at the router unless it is still needed. It does not wait for the answer. unbind may be nil; it is called
-// first and under the same lock, so that only one of two bindings finds itself the last.
+// releaseID sends UNREGISTER or UNSUBSCRIBE for id, unless a binding still uses the id or may be about to. It does not wait
+// for the answer. unbind, if not nil, is called first and under the same lock, so that two bindings cannot both find that
+// they were the id's last user.
 func (s *session) giveUp(t target, id wamp.ID, unbind func(*session, wamp.ID)) *removal {
 	b := scratches.Get().(*scratch)
 	defer b.free()
@@ -86,7 +91,7 @@ func (s *session) giveUp(t target, id wamp.ID, unbind func(*session, wamp.ID)) *
 // removal receives the answer to an UNREGISTER or UNSUBSCRIBE, also if the program no longer waits for it.
 type removal struct {
 	id wamp.ID
-	// leaving is the entry of session.leaving that UNREGISTERED ends, or nil.
+	// unregistering is the entry of session.unregistering to delete when UNREGISTERED arrives, or nil.
 	leaving *Registration
 	result  chan error
 }
@@ -104,7 +109,8 @@ func (r *removal) answered(s *session, _ wamp.ID, m *wamp.Message, err error) bo
 	return true
 }
 
-// wait returns the result. One that is known already takes precedence over the end of ctx.
+// wait blocks until the removal has ended or ctx has, and returns the error. A result that is already available takes
+// precedence over the error of ctx.
 func (r *removal) wait(ctx context.Context) error {
 	if len(r.result) > 0 {
 		return <-r.result

@@ -18,36 +18,39 @@ const (
 // silenceWatch ends a connection whose router sends nothing while the session depends on it: while a request is
 // open or a procedure is registered, and always in a Service. At other times it has no timer, and Config.KeepAlive applies.
 //
-// It counts checks and not time, so a pause of this process is not taken for a silence of the router.
-// The fields that change are guarded by session.mu.
+// The watch counts checks instead of measuring time, so that a pause of this process is not mistaken for a silent router.
+// Its mutable fields are guarded by session.mu.
 type silenceWatch struct {
 	conn     liveness.Conn
 	stats    *transport.Stats
 	interval time.Duration
-	limit    int // of quiet
+	limit    int // number of silent checks after which the connection is dropped
 	timer    *time.Timer
 
 	running  bool
-	received uint64 // bytes, at the last check
+	received uint64 // total bytes received as of the last check
 	quiet    int    // checks in a row without input
 }
 
-// watchSilence sets up the watch of a new session, if Config.SilenceTimeout applies to its router.
+// watchSilence creates the silenceWatch of a new session, if Config.SilenceTimeout applies to its router.
 func (s *session) watchSilence(d dialed) {
 	timeout := s.c.cfg.SilenceTimeout
-	if timeout == 0 && s.abilities.Heartbeats { // without them, a short silence does not tell a dead router from a busy one
+	// Without heartbeats, a short silence cannot distinguish a dead router from a busy one.
+	if timeout == 0 && s.abilities.Heartbeats {
 		timeout = defaultSilenceTimeout
 	}
 	if timeout <= 0 {
 		return
 	}
 	w := &silenceWatch{conn: liveness.Of(s.conn), stats: d.stats, interval: max(timeout/checksPerTimeout, time.Millisecond)}
-	w.limit = checksPerTimeout + int(d.took/w.interval) // connecting took several round trips
+	// Allow for a slow network by adding the time to connect, which spans several round trips.
+	w.limit = checksPerTimeout + int(d.took/w.interval)
 	s.silence = w
 	w.conn.Ping() // routers send heartbeats to clients that have pinged
 }
 
-// startSilenceWatch is called with mu held.
+// startSilenceWatch starts the periodic checks for a silent router, unless they are disabled or already running. s.mu must
+// be held.
 func (s *session) startSilenceWatch() {
 	w := s.silence
 	if w == nil || w.running {

@@ -9,11 +9,12 @@ import (
 	"time"
 )
 
-// stopCheck is how often a stopping service checks what it waits for.
+// stopCheck is the interval at which a stopping service checks which jobs or handlers are delaying it.
 const stopCheck = 5 * time.Second
 
-// explainSlowStop logs what a stop waits for, and again when that changes. A handler that waits for the end of Run would
-// otherwise hang silently. The stop begins with the end of ctx, and is over when stopped is closed.
+// explainSlowStop logs which jobs or handlers are delaying the service's stop, and logs again when they change. A handler
+// that waits for Run to return would otherwise hang silently. The stop begins when ctx ends, and is over when stopped is
+// closed.
 func (s *Service) explainSlowStop(ctx context.Context, stopped <-chan struct{}) {
 	select {
 	case <-ctx.Done():
@@ -37,7 +38,7 @@ func (s *Service) explainSlowStop(ctx context.Context, stopped <-chan struct{}) 
 	}
 }
 
-// awaited describes what a stop waits for, or returns "" if no code of the program is running.
+// stopBlockers describes the jobs or procedure handlers that a stop is waiting for, or returns "" if there are none.
 func (s *Service) awaited() string {
 	if len(s.jobs) > 0 && !s.served.Load() {
 		return "the jobs"

@@ -13,20 +13,23 @@ import (
 // In any other session, a stream that gets too far ahead of its Progress function fails.
 
 const (
-	// pauseBacklog is the backlog of a stream, in bytes, above which a session without other work stops reading.
+	// pauseBacklog is the size in bytes of a call's unprocessed progressive results above which a session without other work
+	// stops reading.
 	pauseBacklog = 16 << 20
-	// maxBacklog is the backlog above which the stream fails.
+	// maxBacklog is the size in bytes of a call's unprocessed progressive results above which the call is canceled.
 	maxBacklog = 64 << 20
-	// pausePoll is how often a session that does not read checks whether it has to go on.
+	// pausePoll is how often a session that has paused reading checks whether to resume. A stopping Service polls at the
+	// same interval.
 	pausePoll = 10 * time.Millisecond
-	// messageOverhead is about what a waiting message takes beside its content.
+	// messageOverhead estimates the bytes of memory that a queued message uses in addition to its payload and details.
 	messageOverhead = 200
 )
 
-// size returns about how many bytes the message takes.
+// size estimates the bytes of memory that the message uses.
 func (m *Message) size() int { return m.payload.Size() + len(m.details.Raw) + messageOverhead }
 
-// addPart queues a progressive result. It is called by the goroutine that reads, and may block it.
+// addPart queues a progressive result for the Progress function. It runs on the reader goroutine, and may block it to slow
+// the stream down.
 func (w *waiter) addPart(s *session, m *wamp.Message) {
 	if w.progress == nil {
 		return
@@ -42,11 +45,11 @@ func (w *waiter) addPart(s *session, m *wamp.Message) {
 	w.mu.Unlock()
 	w.wake()
 	for w.backlog.Load() > pauseBacklog && s.mayPauseFor(m.Request) && pause(s.c.ctx, pausePoll) {
-		s.conn.Flush(false) // senders leave their messages to the goroutine that reads
+		s.conn.Flush(false) // write the messages that senders have left for the paused reader
 	}
 }
 
-// overflow cancels a stream whose backlog is too large. The results that wait are still delivered.
+// overflow cancels a call that has too many unprocessed progressive results. The results already queued are still delivered.
 func (w *waiter) overflow(s *session, call wamp.ID) {
 	if !s.forget(call) {
 		return
@@ -70,7 +73,8 @@ func (w *waiter) deliver(ctx context.Context, parts []*Result) bool {
 	return true
 }
 
-// mayPauseFor reports whether a stream is still open, and all that the session expects is results of streams that have a backlog.
+// mayPauseFor reports whether the session may stop reading to slow down the call with the request id stream. That call must
+// still be open, and the session must expect nothing but results for calls that already have a backlog.
 func (s *session) mayPauseFor(stream wamp.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,24 +10,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// mostEvents and mostEventBytes bound the events that wait for the function that takes them.
+// maxQueuedEvents and maxQueuedEventBytes limit the queue of events that wait for a subscription's handler.
 const (
 	mostEvents     = 1 << 16
 	mostEventBytes = 128 << 20
 )
 
-// Event is an event of a topic.
+// Event is a published event, as a subscription's handler receives it.
 type Event struct {
 	Message
-	// Topic is the one that the event was published to.
+	// Topic is the URI that the event was published to, even if the subscription has a pattern.
 	Topic string
-	// Publication is the id that all subscribers see.
+	// Publication is the event's publication id, which is the same for all subscribers.
 	Publication uint64
 
 	ctx context.Context // nil without a Tracer or Hook
 }
 
-// Subscription is a topic whose events this client takes.
+// Subscription is this client's subscription to a topic or pattern. The client subscribes again after each reconnect.
 type Subscription struct {
 	binding
 	handler func(*Event)
@@ -35,20 +35,21 @@ type Subscription struct {
 
 	queue   sync.Mutex
 	events  []*Event
-	bytes   int // of events
+	bytes   int // total size of the queued events
 	running bool
 	dropped uint64
-	// logged is the part of dropped that has been logged with its number.
+	// logged is the value of dropped when the number of dropped events was last logged.
 	logged uint64
-	// unhandled counts the events that the handler has not returned from, also those that have left events.
+	// unhandled counts the events that the handler has not finished, including the batch that run has already taken from the
+	// queue.
 	unhandled atomic.Int64
 
-	following *following // nil unless it is of Follow
+	following *following // nil except for Follow and Service.Events
 }
 
-// Subscribe subscribes to a topic, until Unsubscribe or the end of the client. The handler gets one event after the
-// other, in their order. Options are those of SUBSCRIBE: {"match": "prefix"}, {"get_retained": true}.
-// A panic in the handler is logged with log/slog, and the subscription goes on.
+// Subscribe subscribes to a topic until Unsubscribe is called or the client is closed. The handler receives the events one
+// at a time, in order. options are SUBSCRIBE options, such as {"match": "prefix"} or {"get_retained": true}. A panic in the
+// handler is logged with log/slog, and the subscription continues.
 func (c *Client) Subscribe(ctx context.Context, topic string, handler func(*Event), options ...Options) (*Subscription, error) {
 	return c.subscribe(ctx, &Subscription{handler: handler}, topic, options)
 }
@@ -66,20 +67,20 @@ func (c *Client) subscribe(ctx context.Context, sub *Subscription, topic string,
 	return sub, nil
 }
 
-// Unsubscribe ends the subscription, even if ctx has ended: that limits only the wait for the router.
-// Events that have arrived may still be taken.
+// Unsubscribe ends the subscription, even if ctx has ended: ctx limits only the wait for the router's answer. The handler
+// may still receive events that have already arrived.
 func (sub *Subscription) Unsubscribe(ctx context.Context) error { return sub.release(ctx) }
 
 func (sub *Subscription) removeFrom(s *session, id wamp.ID) {
-	// The list is copied because session.event reads it without the lock.
+	// The list is copied because session.handleEvent reads it without the lock.
 	s.topics[id] = slices.DeleteFunc(slices.Clone(s.topics[id]), func(other *Subscription) bool { return other == sub })
 	if len(s.topics[id]) == 0 {
 		delete(s.topics, id)
 	}
 }
 
-// Dropped returns how many events were dropped because 65536 others, or 128 MiB, waited for the function that
-// takes them. Drops are also logged with log/slog.
+// Dropped returns how many events were dropped because the handler's queue was full, at 65536 events or 128 MiB. Drops are
+// also logged with log/slog.
 func (sub *Subscription) Dropped() uint64 {
 	sub.queue.Lock()
 	defer sub.queue.Unlock()
@@ -103,7 +104,8 @@ func (s *session) event(m *wamp.Message) {
 	if e.details.Raw != nil {
 		topic, _ = e.details.Str("topic")
 	}
-	// The router sends a retained event to the shared id, also if only one of the subscriptions has asked for it.
+	// Subscriptions to one topic share an id, so a retained event arrives for all of them. Deliver it only to those that
+	// asked for it.
 	retained := false
 	if len(subs) > 1 {
 		retained, _ = e.details.Bool("retained")
@@ -130,7 +132,7 @@ func (sub *Subscription) wantsRetained() bool {
 	return option != nil && option != false
 }
 
-// add has an event taken, by a goroutine that is there while events are.
+// add queues an event for the handler, or drops it if the queue is full.
 func (sub *Subscription) add(e *Event) {
 	sub.queue.Lock()
 	defer sub.queue.Unlock()
@@ -153,7 +155,8 @@ func (sub *Subscription) add(e *Event) {
 	sub.enqueue(e)
 }
 
-// enqueue is called with queue held.
+// enqueue appends e to the queue, and starts the goroutine that calls the handler unless it is running. sub.queueMu must be
+// held.
 func (sub *Subscription) enqueue(e *Event) {
 	sub.events = append(sub.events, e)
 	if !sub.running {
@@ -162,7 +165,7 @@ func (sub *Subscription) enqueue(e *Event) {
 	}
 }
 
-// isRunning reports whether an event or a gap is being handled, or waits for that.
+// isRunning reports whether an event or a gap notification is queued or being handled.
 func (sub *Subscription) isRunning() bool {
 	sub.queue.Lock()
 	defer sub.queue.Unlock()
@@ -206,11 +209,11 @@ func (sub *Subscription) deliver(e *Event) {
 		sub.handleInSpan(e)
 		return
 	}
-	_ = sub.hooks.event(e, sub.handler) // only a span needs the error
+	_ = sub.hooks.event(e, sub.handler) // the error is already logged, and there is no span to record it in
 }
 
 func (sub *Subscription) handleInSpan(e *Event) {
-	traced := *e // other subscriptions may still be copying it
+	traced := *e // do not modify e, which may still be copied for other subscriptions
 	operation := Operation{URI: e.Topic, Declared: sub.uri, IsEvent: true, Address: sub.c.routerAddress()}
 	ctx, end := sub.c.cfg.Tracer.StartHandling(e.Context(), operation, e.traceContext())
 	traced.ctx = ctx
@@ -219,7 +222,7 @@ func (sub *Subscription) handleInSpan(e *Event) {
 	err = sub.hooks.event(&traced, sub.handler)
 }
 
-// logDropped logs the number of the events that were dropped since the last time. Called with queue held.
+// logDropped logs how many events were dropped since it last logged, if any. sub.queueMu must be held.
 func (sub *Subscription) logDropped() {
 	if sub.dropped > sub.logged {
 		slog.Warn("WAMP events were dropped because their handler was too slow", "topic", sub.uri, "dropped", sub.dropped-sub.logged)
@@ -227,7 +230,8 @@ func (sub *Subscription) logDropped() {
 	}
 }
 
-// logUnhandled logs the events that the end of the process would lose.
+// logUnhandled logs how many events were dropped or are still unhandled. A stopped Service calls it, because those events
+// are lost when the process exits.
 func (sub *Subscription) logUnhandled() {
 	sub.queue.Lock()
 	defer sub.queue.Unlock()

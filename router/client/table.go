@@ -11,16 +11,16 @@ const (
 	mostSlots  = 1 << 16
 )
 
-// table holds what is open by its id. Ids follow one another, so that most have a slot of their own, without
-// a map.
+// table maps the ids of open requests or invocations to values. Ids are sequential, so most entries fit into a slice indexed
+// by the id's low bits, which avoids a map lookup.
 type table[V any] struct {
 	slots []slot[V]
-	rest  map[wamp.ID]V // whose slot is taken
+	rest  map[wamp.ID]V // entries whose bucket was occupied
 	n     int
 }
 
 type slot[V any] struct {
-	id wamp.ID // 0: free
+	id wamp.ID // 0 if the bucket is free
 	v  V
 }
 
@@ -65,7 +65,7 @@ func (t *table[V]) get(id wamp.ID) (v V, ok bool) {
 	return v, ok
 }
 
-// take removes what get returns.
+// take removes the value for id and returns it. ok is false if there is none.
 func (t *table[V]) take(id wamp.ID) (v V, ok bool) {
 	if v, ok = t.get(id); !ok {
 		return v, false
@@ -98,7 +98,7 @@ func (t *table[V]) entries(yield func(wamp.ID, V) bool) {
 	}
 }
 
-// empty removes everything and returns it.
+// takeAll empties the table and returns its values.
 func (t *table[V]) empty() []V {
 	all := slices.Collect(t.all)
 	*t = table[V]{}

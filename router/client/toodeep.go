@@ -7,8 +7,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// handleUndecoded is handle for a message that wamp.Decode has refused. Arguments that are nested too deeply fail only their
-// call or event. Routers do deliver those: a big number at their limit takes one more level in CBOR.
+// handleUndecoded handles a message that wamp.Decode has refused, and returns the same results as handle. Arguments that are
+// nested too deeply fail only their call or event; any other cause ends the session. Routers can deliver such arguments,
+// because a big number at their nesting limit needs one more level in CBOR.
 func (s *session) handleUndecoded(m *wamp.Message, cause error) (reads bool, err error) {
 	if fault, ok := errors.AsType[*wamp.DecodeError](cause); !ok || !fault.TooDeep {
 		return false, cause
@@ -22,16 +23,16 @@ func (s *session) handleUndecoded(m *wamp.Message, cause error) (reads bool, err
 		s.dropEvent(m.ID, cause)
 		return true, nil
 	case wamp.Result:
-		if progressing(m) || m.Dict.Raw == nil { // details that are too deep may hide the flag
+		if progressing(m) || m.Dict.Raw == nil { // if the details did not decode, the result may be progressive
 			s.cancel(m.Request)
 		}
-		// A router answers the same when it finds a result too deep.
+		// Fail the call with the error that a router sends for a result that is nested too deeply.
 		*m = wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: m.Request, URI: wamp.ErrInvalidArgument, Payload: m.Payload}
 	}
 	return s.handle(m)
 }
 
-// dropEvent logs an event that cannot be read, and reports a gap to those who follow its topic.
+// dropEvent logs an event that cannot be decoded, and reports a gap to the Follow subscriptions of its topic.
 func (s *session) dropEvent(subscription wamp.ID, cause error) {
 	s.mu.Lock()
 	subs := s.topics[subscription]

@@ -8,17 +8,19 @@ import (
 
 func init() { inside.AnswerURI = answerURI }
 
-// Tracer records spans. Package clientotel has the one for OpenTelemetry. Each method returns the function that ends the span.
+// Tracer records spans. Package clientotel implements it for OpenTelemetry. Each method returns a function that ends the
+// span.
 type Tracer interface {
 	// StartSending begins the span of a call or publication, and returns the trace context that is sent with it.
 	StartSending(ctx context.Context, operation Operation) (TraceContext, func(error))
-	// StartHandling begins the span of a handler, below the trace context of its message, and returns the handler's context.
+	// StartHandling begins the span of a handler as a child of parent, which came with the call or event. It returns the
+	// handler's context.
 	StartHandling(ctx context.Context, operation Operation, parent TraceContext) (context.Context, func(error))
 }
 
-// Operation describes a span.
+// Operation describes the call or event that a span records.
 type Operation struct {
-	// URI is that of the call or event.
+	// URI is the called procedure or the event's topic.
 	URI string
 	// Declared is the URI or pattern of the handler's registration or subscription.
 	Declared string
@@ -27,14 +29,14 @@ type Operation struct {
 	Address string
 }
 
-// TraceContext has the values of the headers traceparent and tracestate of W3C Trace Context. Each may be empty.
+// TraceContext holds the values of the W3C Trace Context headers traceparent and tracestate. Each may be empty.
 type TraceContext struct{ Parent, State string }
 
-// callKey is the key of the *Message of the invocation or event in the context of a handler.
+// callKey is the context key under which a handler's context stores the *Message of its invocation or event.
 type callKey struct{}
 
-// Context returns a context with which calls and publications continue the event's trace. It never ends, unless a
-// [Hook] has passed one that does.
+// Context returns a context with which calls and publications continue the event's trace. It is never canceled, unless a
+// [Hook] has supplied a cancelable context.
 func (e *Event) Context() context.Context {
 	if e.ctx != nil {
 		return e.ctx
@@ -70,8 +72,8 @@ func withTrace(ctx context.Context, options Options) Options {
 	return call.traceContext().addTo(options)
 }
 
-// addTo returns the options with the trace context. Options that name a trace already are returned unchanged. Routers
-// accept the names with and without the underscore.
+// addTo returns a copy of options with the trace context added. Options that already contain a traceparent are returned
+// unchanged. Routers accept the option names with and without a leading underscore.
 func (t TraceContext) addTo(options Options) Options {
 	if t.Parent == "" || options["_traceparent"] != nil || options["traceparent"] != nil {
 		return options

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Signature has the types of a procedure whose handler was made by [Func].
+// Signature holds the argument and result types of a procedure whose handler was made by [Func].
 type Signature struct {
 	URI              string
 	Argument, Result reflect.Type
 }
 
-// Signatures returns those of the service's procedures that are no pattern and whose handler was made by [Func], in the
-// order of their declaration. Package openapi makes a description of them.
+// Signatures returns the signatures of the service's exact-match procedures whose handlers were made by [Func], in the order
+// of their declaration. Package openapi turns them into an OpenAPI document.
 func (s *Service) Signatures() []Signature {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -33,8 +33,9 @@ func Func[In, Out any](f func(ctx context.Context, call *Invocation, argument In
 	return typed.handle
 }
 
-// typedHandler is a handler with its types. A Handler is a function and can have no fields. But all values of the method
-// handle have the same code, which identifies them, and they answer signatureQuery with their types.
+// typedHandler attaches a Signature to a Handler, which as a function cannot have fields. Func returns the method value
+// handle. signatureOf recognizes such values by their shared code pointer, and obtains the Signature by calling them with
+// signatureQuery.
 type typedHandler struct {
 	signature Signature
 	handler   Handler
@@ -49,7 +50,8 @@ func (t *typedHandler) handle(ctx context.Context, call *Invocation) (any, error
 	return t.handler(ctx, call)
 }
 
-// signatureOf returns the types of a handler of Func. It calls no other handler.
+// signatureOf returns the Signature of a handler made by Func. For any other handler it returns false, without calling the
+// handler.
 func signatureOf(handler Handler) (Signature, bool) {
 	if reflect.ValueOf(handler).Pointer() != reflect.ValueOf(new(typedHandler).handle).Pointer() {
 		return Signature{}, false

@@ -9,14 +9,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// testAddress is the address of each session with package clienttest.
+// testAddress is the placeholder address of the in-process router of package clienttest.
 const testAddress = "tcp://clienttest.invalid:1"
 
 func init() {
 	inside.Attach = func(service any, dial inside.Dial) (inside.Service, error) { return service.(*Service).attach(dial) }
 }
 
-// underTest implements inside.Service.
+// underTest gives package clienttest control of a Service and its jobs. It implements inside.Service.
 type underTest struct {
 	service *Service
 	jobs    []*job
@@ -33,7 +33,7 @@ func (s *Service) attach(dial inside.Dial) (inside.Service, error) {
 	cfg.NetDial = dial
 	cfg.Login = nil
 	cfg.HeaderFunc = nil
-	s.invalid = nil // it is about the settings of the environment
+	s.invalid = nil // errors in the environment's connection settings no longer matter
 	attached := &underTest{service: s, jobs: s.jobs}
 	s.jobs = nil
 	return attached, nil
@@ -69,7 +69,7 @@ func (u *underTest) Idle(ctx context.Context) bool {
 		clients = append(clients, key.(*Subscription).c)
 	}
 	for _, c := range clients {
-		// The router's answer, an error, follows the events that it has sent.
+		// Use an invalid UNSUBSCRIBE as a barrier: its ERROR arrives after all events that the router has already sent.
 		_, _ = c.ask(ctx, order{what: wamp.Unsubscribe, id: wamp.MaxID}, &content{}, nil)
 		if !c.hasHandledEvents() {
 			return false

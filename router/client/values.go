@@ -13,7 +13,7 @@ import (
 
 var errTooDeep = errors.New("value is cyclic or nested too deeply")
 
-// plain reports whether package wamp encodes v as it is. depth is the number of containers around v.
+// isEncodable reports whether package wamp can encode v without conversion. depth is the number of containers around v.
 func plain(v any, depth int) bool {
 	if depth > wamp.MaxDepth {
 		return false
@@ -40,8 +40,8 @@ func plain(v any, depth int) bool {
 	return false
 }
 
-// native returns v as a plain value. Slices and maps are converted by element, so that a []byte stays
-// binary whatever its neighbors are. Everything else goes through encoding/json.
+// toEncodable converts v to a value that package wamp can encode. Slices and maps are converted element by element, so that
+// a []byte stays binary whatever the other elements are. Everything else goes through encoding/json.
 func native(v any, depth int) (_ any, err error) {
 	if depth > wamp.MaxDepth {
 		return nil, errTooDeep
@@ -55,7 +55,7 @@ func native(v any, depth int) (_ any, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("a value of type %T: %w", v, err)
 		}
-		if !utf8.Valid(text) { // encoding/json does not check that for a MarshalJSON method
+		if !utf8.Valid(text) { // encoding/json does not check the UTF-8 that a MarshalJSON method returns
 			return nil, fmt.Errorf("a value of type %T: %w: its JSON is not valid UTF-8", v, wamp.ErrUnrepresentable)
 		}
 		return wamp.Value{Format: wamp.JSON, Raw: text}, nil

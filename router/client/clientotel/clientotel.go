@@ -2,11 +2,11 @@
 //
 //	service := client.NewService(clientotel.Configure)
 //
-// It is a package of its own, so that other programs do not link OpenTelemetry.
+// It is a separate package, so that programs without tracing do not link OpenTelemetry.
 //
 // The span of a handler is named after its registration or subscription. A sender does not know which pattern its URI
-// matches, so its spans are named call and publish. Thus URIs with the ids of devices add no names. The URI is in the attribute
-// rpc.method or messaging.destination.name.
+// matches, so its spans are named "call" and "publish". That keeps the number of span names small even if URIs contain
+// device ids. The URI is in the attribute rpc.method or messaging.destination.name.
 package clientotel
 
 import (
@@ -32,7 +32,8 @@ const (
 	stateHeader  = "tracestate"
 )
 
-// Configure sets the Tracer of a configuration to that of the global provider, which may be registered later.
+// Configure sets cfg.Tracer to a tracer that uses OpenTelemetry's global TracerProvider. The provider may be registered
+// later.
 func Configure(cfg *client.Config) { cfg.Tracer = NewTracer(otel.GetTracerProvider()) }
 
 // NewTracer returns a value for Config.Tracer. It sends W3C Trace Context, which routers read, whatever propagator the
@@ -62,7 +63,8 @@ func (t tracer) StartHandling(ctx context.Context, operation client.Operation, p
 	return ctx, ending(span, operation, func(err error) string { return inside.AnswerURI(err, ctx.Err()) })
 }
 
-// attributesOf returns those with which a span begins. verb is the name of the operation if it is about an event.
+// attributesOf returns the initial attributes of the operation's span. verb is the messaging.operation.name, which only
+// events have.
 func attributesOf(operation client.Operation, verb string) trace.SpanStartOption {
 	attributes := []attribute.KeyValue{attribute.String("rpc.system.name", "wamp"), attribute.String("rpc.method", operation.URI)}
 	if operation.IsEvent {
@@ -72,13 +74,13 @@ func attributesOf(operation client.Operation, verb string) trace.SpanStartOption
 		}
 	}
 	if router, err := url.Parse(operation.Address); err == nil && operation.Address != "" {
-		attributes = append(attributes, attribute.String("server.address", cmp.Or(router.Hostname(), router.Path))) // a Unix socket has a path
+		attributes = append(attributes, attribute.String("server.address", cmp.Or(router.Hostname(), router.Path))) // the URL of a Unix socket has a path instead of a host
 	}
 	return trace.WithAttributes(attributes...)
 }
 
-// ending returns the function that ends a span. It records only the URI or type of an error, whose text can have users' data.
-// statusOf returns the status code of a call that has failed, or "" if it has no answer.
+// spanEnder returns a function that ends span. It records only the URI or type of an error, because the error's text may
+// contain user data. statusOf returns the status code of a failed call, or "" if the call got no answer.
 func ending(span trace.Span, operation client.Operation, statusOf func(error) string) func(error) {
 	return func(err error) {
 		defer span.End()

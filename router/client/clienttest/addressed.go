@@ -8,12 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// instanceOption is the option of REGISTER with the name of a stand-in. All stand-ins share a session, so the id of a
-// registration takes the place of its session in addressed calls.
+// instanceOption is the REGISTER option that carries the instance name of a stand-in (a fake callee). All stand-ins share
+// one session, so calls to a specific worker identify it by its registration id instead of its session id.
 const instanceOption = "x_instance"
 
-// StandInAs is [Client.StandIn] for the worker of a pool with an instance name. It replaces only a stand-in with that name. A
-// call that names no instance goes to the latest stand-in.
+// StandInAs is like [Client.StandIn], but fakes the worker of a pool with the given instance name. It replaces only a
+// stand-in with that name. A call that names no instance goes to the latest stand-in.
 func (c *Client) StandInAs(instance, uri string, handler client.Handler, options ...client.RegisterOptions) {
 	c.t.Helper()
 	all := client.Options{}
@@ -25,7 +25,8 @@ func (c *Client) StandInAs(instance, uri string, handler client.Handler, options
 	c.must(err)
 }
 
-// CallAll calls the service, or else the stand-ins of a procedure, with the arguments of [client.Client.CallAll].
+// CallAll calls every callee of a procedure: the service under test, or else the procedure's stand-ins. It accepts the same
+// arguments as [client.Client.CallAll].
 func (c *Client) CallAll(procedure string, args ...any) ([]client.Outcome, error) {
 	return c.others.Client().CallAll(c.t.Context(), procedure, args...)
 }
@@ -37,7 +38,8 @@ func instanceIn(hello *wamp.Message) string {
 	return instance
 }
 
-// pool returns the callees of a URI: the service's registration, or the latest stand-in of each name.
+// pool returns the callees of uri: the registration of the service under test, or the latest stand-in for each instance
+// name.
 func (r *router) pool(uri string) (pool []*binding) {
 	best := r.best(uri)
 	for _, b := range r.registrations {
@@ -49,7 +51,7 @@ func (r *router) pool(uri string) (pool []*binding) {
 	return pool
 }
 
-// addressee returns the callee of a URI that findCallees has listed with a session, or nil.
+// addressee returns the callee of uri that findCallees lists under the given session id, or nil.
 func (r *router) addressee(uri string, session wamp.ID) *binding {
 	for _, b := range r.pool(uri) {
 		if b.id == session {

@@ -10,20 +10,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// call is one without a final answer.
+// call is a call that has no final result or error yet.
 type call struct {
 	caller, callee *peer
 	request        wamp.ID
 }
 
-// invocation is one that its callee has not got yet.
+// invocation is a queued INVOCATION that has not been sent to its callee yet.
 type invocation struct {
 	id      wamp.ID
 	details map[string]any
 	payload wamp.Payload
 }
 
-// best returns the registration that gets the calls of a URI, or nil. Among equal ones it is the latest.
+// bestMatch returns the registration that receives the calls of uri, or nil. Among equally good matches it returns the
+// latest.
 func (r *router) best(uri string) *binding {
 	var exact *binding
 	var patterns pattern.Index[*binding]
@@ -64,7 +65,8 @@ func (r *router) call(from *peer, m *wamp.Message) {
 	r.admit(callee)
 }
 
-// admit sends the waiting invocations of a registration while it has room. It drops those of canceled calls.
+// admit sends the callee's queued invocations while its concurrency limit allows. It drops the invocations of canceled
+// calls.
 func (r *router) admit(callee *binding) {
 	limited := r.realistic && callee.concurrency > 0
 	for len(callee.waiting) > 0 && (!limited || callee.invoked < callee.concurrency) {
@@ -103,8 +105,8 @@ func (r *router) answer(m *wamp.Message) {
 	c.caller.send(answer, nil)
 }
 
-// passedOn returns the error that a caller gets for that of a handler. The handler has run, so a refusal of its own
-// call must not arrive as a refusal of this one.
+// errorForCaller converts a handler's error to the error that its caller receives. The handler has run, so if it returns the
+// refusal of a nested call, the caller must not see that error marked as not executed.
 func (r *router) passedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {
 	if r.realistic {
 		return refusals.PassedOn(uri, payload)
@@ -116,7 +118,8 @@ func (r *router) passedOn(uri string, payload wamp.Payload) (string, wamp.Payloa
 	return uri, payload
 }
 
-// interrupt cancels the selected calls.
+// interrupt cancels the open calls for which selected returns true: it sends INTERRUPT to the callee and an error to the
+// caller.
 func (r *router) interrupt(selected func(call) bool) {
 	for id, c := range r.calls {
 		if selected(c) {

@@ -4,8 +4,8 @@
 //	c.StandIn("com.example.rate", func(context.Context, *client.Invocation) (any, error) { return 3, nil })
 //	result, err := c.Call("com.example.price", "lamp")
 //
-// Values are encoded and decoded as they are with a router. Permissions and retained events are not imitated, nor is an
-// audience of sessions, authids or roles.
+// Values are encoded and decoded as they are with a real router. The package does not simulate permissions, retained events,
+// or the filtering of subscribers by session, authid or role.
 package clienttest
 
 import (
@@ -22,17 +22,18 @@ import (
 )
 
 const (
-	// patience bounds each wait, so that a test fails instead of hanging.
+	// waitTimeout limits each wait for the service under test, so that a test fails instead of hanging.
 	patience = time.Minute
 	poll     = time.Millisecond
 )
 
-// Client plays the callers, publishers, callees and routers of one Service.
+// Client simulates the callers, publishers, callees and routers around one Service under test.
 type Client struct {
 	t       testing.TB
 	router  *router
 	service inside.Service
-	// others makes the test's calls and events, has the stand-ins, and records the service's events.
+	// driver is a second Service that acts for the test: it sends the test's calls and events, registers the stand-ins, and
+	// records the events of the service under test.
 	others       *client.Service
 	othersInside inside.Service
 
@@ -40,8 +41,8 @@ type Client struct {
 	published []*client.Event
 }
 
-// New runs a service until the test ends. The service must have all its declarations. Its addresses and log-in are not
-// used, and its jobs run only after [Client.StartJobs].
+// New runs service until the test ends. Declare all its procedures, jobs and subscriptions first. Its addresses and log-in
+// are not used, and its jobs run only after [Client.StartJobs].
 func New(t testing.TB, service *client.Service) *Client {
 	t.Helper()
 	c := &Client{t: t, router: newRouter(), others: client.NewService()}
@@ -49,7 +50,8 @@ func New(t testing.TB, service *client.Service) *Client {
 	c.others.Subscribe("", c.record, client.SubscribeOptions{Match: client.MatchPrefix})
 	c.othersInside = c.run(c.others, true)
 	c.service = c.run(service, false)
-	t.Cleanup(c.router.interruptCalls) // the service would wait for an endless stream
+	// Otherwise the service's stop would wait forever for an endless stream.
+	t.Cleanup(c.router.interruptCalls)
 	return c
 }
 
@@ -84,7 +86,8 @@ func (c *Client) must(err error) {
 	}
 }
 
-// SetCaller sets who makes the following calls and events. By default the service is not told.
+// SetCaller sets the identity that the service sees as the sender of the test's subsequent calls and events. By default no
+// identity is disclosed.
 func (c *Client) SetCaller(who client.Identity) {
 	c.router.mu.Lock()
 	defer c.router.mu.Unlock()
@@ -100,23 +103,23 @@ func (c *Client) SetServiceAttributes(attributes map[string]string) {
 	maps.Copy(c.router.serviceAttributes, attributes)
 }
 
-// SetTerm sets the term of the following calls and leases. The default is 1.
+// SetTerm sets the failover term that subsequent invocations and leases carry: see [client.Lease]. The default is 1.
 func (c *Client) SetTerm(term uint64) {
 	c.router.mu.Lock()
 	defer c.router.mu.Unlock()
 	c.router.term = term
 }
 
-// SetRealistic applies two further rules of routers to the following calls. Calls beyond the Concurrency of their procedure
-// wait. And if a handler returns the refusal of its own call, its caller gets wamp.error.runtime_error.
+// SetRealistic turns on two more behaviors of real routers for subsequent calls. Calls beyond their procedure's Concurrency
+// are queued. And if a handler returns the router's refusal of a nested call, its caller gets wamp.error.runtime_error.
 func (c *Client) SetRealistic(realistic bool) {
 	c.router.mu.Lock()
 	defer c.router.mu.Unlock()
 	c.router.realistic = realistic
 }
 
-// StandIn answers the service's calls of a procedure, in place of an earlier stand-in. Without one, such a call fails at
-// once with wamp.error.no_such_procedure.
+// StandIn registers handler as a fake callee for a procedure that the service calls. It replaces any earlier stand-in for
+// uri. Without a stand-in, such a call fails at once with wamp.error.no_such_procedure.
 func (c *Client) StandIn(uri string, handler client.Handler, options ...client.RegisterOptions) {
 	c.t.Helper()
 	var all []client.Options
@@ -147,7 +150,8 @@ func (c *Client) Publish(topic string, args ...any) {
 // Published returns the events that the service has published, the oldest first. Their details are the options of PUBLISH.
 func (c *Client) Published() []*client.Event {
 	c.t.Helper()
-	c.service.Idle(c.t.Context()) // the router has the service's events afterwards
+	// This round trip ensures that the router has received the service's events.
+	c.service.Idle(c.t.Context())
 	c.awaitIdle(c.othersInside)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -160,8 +164,8 @@ func (c *Client) record(e *client.Event) {
 	c.published = append(c.published, e)
 }
 
-// AwaitReading waits until a job reads a topic with Events, and has processed the events since its position. Each topic
-// has a complete history. A position that the test client has not given causes a gap.
+// AwaitReading waits until a job reads topic with Service.Events, and has processed all events since its starting position.
+// In tests, every topic has a complete history. A starting position that did not come from this Client causes a gap.
 func (c *Client) AwaitReading(topic string) {
 	c.t.Helper()
 	c.await("no job reads "+topic, func() bool { return c.service.Reads(topic) })
@@ -182,17 +186,17 @@ func (c *Client) await(failure string, done func() bool) {
 	}
 }
 
-// Jobs are the jobs of a service with one lease.
+// Jobs controls the jobs that [Client.StartJobs] has started, which share one lease.
 type Jobs struct {
 	finish, lose context.CancelFunc
 	returned     chan struct{}
 	err          error
-	// reported is set once the test has got err.
+	// reported is true once Finish or Lose has been called, so that the test's cleanup does not report err again.
 	reported bool
 }
 
-// StartJobs runs each job of the service once, with a lease that lasts until Finish, Lose or the end of the test. An error
-// that neither has returned fails the test.
+// StartJobs runs each job of the service once, with a lease that lasts until Finish, Lose or the end of the test. If the
+// test calls neither Finish nor Lose, a job's error fails the test.
 func (c *Client) StartJobs() *Jobs {
 	c.router.mu.Lock()
 	term := c.router.term
@@ -226,7 +230,7 @@ func (j *Jobs) Finish() error {
 	}
 }
 
-// Lose is Finish for a lease that is lost: the lease's context ends too.
+// Lose is like Finish, but simulates the loss of the lease: the lease's context ends too.
 func (j *Jobs) Lose() error {
 	j.lose()
 	return j.Finish()

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// event is one of the history.
+// event is a published event, as the fake router stores it in its history.
 type event struct {
 	topic   string
 	details map[string]any
@@ -50,7 +50,8 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 	recorded := e
 	recorded.details, _ = m.Dict.Decode()
 	admitted := r.admitsService(recorded.details)
-	if admitted { // only the service reads the history
+	// Only the service reads the history, so omit the events that it may not receive.
+	if admitted {
 		r.history = append(r.history, e)
 	}
 	excludeMe, given := m.Dict.Bool("exclude_me")
@@ -69,7 +70,8 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 	}
 }
 
-// deliver sends an event or notice. position is the one behind it.
+// deliver sends an event or history notice to the subscription b. position is the history position at which to resume after
+// e.
 func (r *router) deliver(b *binding, e event, position int) {
 	details := map[string]any{"topic": e.topic}
 	maps.Copy(details, e.details)

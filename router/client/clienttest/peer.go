@@ -20,16 +20,17 @@ const (
 // peer is the router's end of a connection.
 type peer struct {
 	conn net.Conn
-	// isTest is false for the sessions of the service.
+	// isTest is true for the session that acts for the test, and false for the sessions of the service under test.
 	isTest bool
-	// instance is the name in HELLO. It is empty for the session of the test.
+	// instance is the instance name from HELLO's authextra. It is empty for the test's own session.
 	instance string
 	format   wamp.Format
-	// writing counts the goroutines that write.
+	// writing tracks the goroutines that write to conn, so that the test's cleanup can wait for them.
 	writing *sync.WaitGroup
 
 	mu sync.Mutex
-	// output waits to be written, so that the router never blocks. A goroutine writes while it is not nil.
+	// output buffers the bytes to write, so that the router never blocks. It is non-nil exactly while a flush goroutine
+	// runs.
 	output []byte
 }
 
@@ -41,7 +42,8 @@ func (p *peer) serve(handle func(*peer, *wamp.Message)) {
 		return
 	}
 	p.format = wamp.Format(head[1] & 0x0f)
-	p.write(head[:]) // the same serialization and limit
+	// Echo the RawSocket handshake, which accepts the client's serialization and size limit.
+	p.write(head[:])
 	for {
 		if _, err := io.ReadFull(p.conn, head[:]); err != nil {
 			return
@@ -76,7 +78,7 @@ func (p *peer) refuse(request *wamp.Message, uri, text string) {
 	p.send(wamp.Message{Type: wamp.Error, Of: request.Type, Request: request.Request, URI: uri, Payload: payload}, nil)
 }
 
-// refuseCall answers a call that no callee has got.
+// refuseCall answers a call with an ERROR that marks it as not executed.
 func (p *peer) refuseCall(call *wamp.Message, uri, text string) {
 	p.send(wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: call.Request, URI: uri, Payload: refusals.Payload(uri, text)}, nil)
 }

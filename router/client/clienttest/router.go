@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// router passes messages between the sessions of the service and that of the test.
+// router is a fake in-process router between the sessions of the service under test and the test's own session.
 type router struct {
 	running sync.WaitGroup
 
@@ -25,15 +25,18 @@ type router struct {
 	caller    client.Identity
 	term      uint64
 	realistic bool
-	// serviceAttributes is nil until the test sets them. Until then, they do not select events.
+	// serviceAttributes holds the values of Client.SetServiceAttributes. While it is nil, events are not filtered by
+	// attribute.
 	serviceAttributes map[string]string
 
 	registrations, subscriptions []*binding
-	// calls are the open ones, by the id of their invocation.
+	// calls maps invocation ids to the open calls.
 	calls map[wamp.ID]call
-	// invoked has the registration of each invocation until its callee has answered, also if the call was canceled.
+	// invoked maps the id of each sent invocation to its registration. An entry stays until the callee answers, even if the
+	// call was canceled.
 	invoked map[wamp.ID]*binding
-	// history has all events. A position is the number of those that were read.
+	// history holds all events that the service may receive, oldest first. A reader's position is the index of its next
+	// event.
 	history []event
 }
 
@@ -43,13 +46,14 @@ type binding struct {
 	peer  *peer
 	uri   string
 	match wamp.Match
-	// instance is the name of the callee of a registration.
+	// instance is the callee's instance name, if the binding is a registration.
 	instance string
-	// follows reports that a subscription has asked for positions.
+	// follows is true for a subscription whose events carry their history positions, as Follow and Events request.
 	follows bool
-	// concurrency is the limit of a registration, or 0. invoked counts its entries in router.invoked.
+	// concurrency is the registration's limit of concurrent calls, or 0 for no limit. invoked counts its unanswered
+	// invocations.
 	concurrency, invoked uint64
-	// waiting has the invocations that a registration has no room for, the oldest first.
+	// waiting queues the invocations that exceed the concurrency limit, oldest first.
 	waiting []invocation
 }
 
@@ -144,7 +148,8 @@ func unbind(from *[]*binding, p *peer, m *wamp.Message, answer wamp.MessageType,
 	p.send(wamp.Message{Type: answer, Request: m.Request}, nil)
 }
 
-// details returns those of the INVOCATION or EVENT for a request. role is caller or publisher.
+// details returns the Details of the INVOCATION or EVENT that results from the CALL or PUBLISH m. role is "caller" or
+// "publisher".
 func (r *router) details(from *peer, m *wamp.Message, role string) map[string]any {
 	details, _ := m.Dict.Decode()
 	if details == nil {

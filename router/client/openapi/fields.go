@@ -8,18 +8,20 @@ import (
 	"strings"
 )
 
-// candidate is a field of a struct or of an embedded struct. Of those with one name in JSON, at most one is written.
+// candidate is a struct field, possibly from an embedded struct, that encoding/json may encode. Of several candidates with
+// the same JSON name, at most one is encoded.
 type candidate struct {
 	field reflect.StructField
-	// name is the name in JSON, and options the rest of the tag.
+	// name is the field's JSON name, and options is the part of its json tag after the first comma.
 	name, options string
-	// tagged reports whether the name comes from the tag.
+	// tagged is true if the JSON name comes from the field's json tag.
 	tagged bool
 	// depth is the number of embeddings around the field.
 	depth int
 }
 
-// jsonFields returns the fields that encoding/json writes of a struct, with those of embedded structs, for reflect.StructOf.
+// jsonFields returns the fields of the struct t that encoding/json encodes, with embedded structs flattened. The result is
+// suitable for reflect.StructOf.
 func jsonFields(t reflect.Type) []reflect.StructField {
 	var fields []reflect.StructField
 	all := candidates(t, nil)
@@ -27,14 +29,16 @@ func jsonFields(t reflect.Type) []reflect.StructField {
 		if slices.ContainsFunc(all, c.isHiddenBy) {
 			continue
 		}
-		// Names in Go can repeat, so the fields are numbered. The first entry of a tag takes precedence.
+		// Flattened fields can share a Go name, so number them. The new json key comes first in the tag, so it overrides the
+		// original.
 		tag := fmt.Sprintf("json:%q %s", c.name+","+c.options, c.field.Tag)
 		fields = append(fields, reflect.StructField{Name: fmt.Sprint("Field", i), Type: c.encodedType(), Tag: reflect.StructTag(tag)})
 	}
 	return fields
 }
 
-// candidates returns the fields of a struct in their order. outer has the structs in which it is embedded.
+// candidates returns the encodable fields of the struct t and its embedded structs, in order. outer lists the structs that
+// embed t, to detect cycles.
 func candidates(t reflect.Type, outer []reflect.Type) []*candidate {
 	if slices.Contains(outer, t) {
 		return nil
@@ -53,7 +57,8 @@ func candidates(t reflect.Type, outer []reflect.Type) []*candidate {
 	return all
 }
 
-// isHiddenBy applies the rule of json.Marshal: the least nested field wins, then the tagged one. Equals hide each other.
+// isHiddenBy reports whether json.Marshal omits c because other has the same JSON name. The least nested field wins, then
+// the tagged field. In a tie, both are omitted.
 func (c *candidate) isHiddenBy(other *candidate) bool {
 	if other == c || other.name != c.name {
 		return false
@@ -64,7 +69,8 @@ func (c *candidate) isHiddenBy(other *candidate) bool {
 	return other.tagged || !c.tagged
 }
 
-// encodedType returns the field's type after the option "string", which applies only to plain numbers, strings and bools.
+// encodedType returns the field's type, or string (*string for a pointer) if the json option "string" applies. That option
+// affects only plain numbers, strings and bools.
 func (c *candidate) encodedType() reflect.Type {
 	value := pointee(c.field.Type)
 	scalar := value.Kind() == reflect.String || value.Kind() >= reflect.Bool && value.Kind() <= reflect.Float64

@@ -1,8 +1,8 @@
-// Package openapi describes the procedures of a Service in OpenAPI 3.1, as the routers' HTTP API serves them. Generators
-// make types for callers in other languages from the description.
+// Package openapi describes the procedures of a Service in OpenAPI 3.1, as the routers' HTTP API serves them. Code
+// generators can turn the description into types for callers in other languages.
 //
-// It has the procedures that are no pattern and whose handler was made by client.Func. Other handlers have no types. They
-// are left out, and so are progressive results and topics.
+// The description covers the exact-match procedures whose handlers were made by client.Func. Other handlers carry no type
+// information. They are left out, and so are progressive results and topics.
 //
 // Types are described as encoding/json writes them. A field is required unless it has omitempty or omitzero, and the tag
 // jsonschema is its description. A type with its own MarshalJSON may be any value, except for time.Time.
@@ -17,13 +17,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// Info is the head of a description. The defaults are the realm and "1".
+// Info is the info object of the OpenAPI document. Title defaults to the realm's name, and Version to "1".
 type Info struct{ Title, Version string }
 
 type object = map[string]any
 
-// Describe returns the description as JSON. It needs no router, and the service need not run. It fails for a type that
-// encoding/json cannot write.
+// Describe returns the service's OpenAPI document as JSON. It needs no router, and the service need not run. It fails for a
+// type that encoding/json cannot encode.
 func Describe(service *client.Service, info Info) ([]byte, error) {
 	types := newSchemas()
 	paths := object{}

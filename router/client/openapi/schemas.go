@@ -16,17 +16,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// schemas derives JSON Schemas with package jsonschema. It supplies the schemas of the types for which that package
-// differs from encoding/json, and makes a component of each named struct, so that types can be recursive.
+// schemas derives JSON Schemas with package jsonschema. It overrides the schemas of types for which that package differs
+// from encoding/json. Each named struct becomes an OpenAPI component, so that types can be recursive.
 type schemas struct {
-	// components are the schemas of named structs, by name.
+	// components maps OpenAPI component names to the schemas of named structs.
 	components map[string]*jsonschema.Schema
-	// supplied replace what package jsonschema would derive.
+	// overrides maps types to the schemas to use instead of those that package jsonschema would derive.
 	supplied map[reflect.Type]*jsonschema.Schema
 	visited  map[reflect.Type]bool
 }
 
-// anyValue marks a supplied schema that allows every value. Otherwise it would be taken for null behind a pointer.
+// anyValue is a placeholder type for an override that allows every value; fixPointerSchemas removes it. Without a type, the
+// schema of a pointer to such a value would allow only null.
 const anyValue = "any"
 
 var notInName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
@@ -42,7 +43,7 @@ func newSchemas() *schemas {
 	}
 }
 
-// answerWith returns the schema of the response of a handler with a type of result.
+// responseSchema returns the schema of the HTTP response for a handler with the given result type.
 func (s *schemas) answerWith(result reflect.Type) (object, error) {
 	several := []reflect.Type{
 		reflect.TypeFor[client.Args](), reflect.TypeFor[client.Kwargs](), reflect.TypeFor[*client.Message](),
@@ -72,7 +73,7 @@ func (s *schemas) derive(t reflect.Type) (*jsonschema.Schema, error) {
 	return schema, nil
 }
 
-// supply adds the schemas that a type and its parts need.
+// addOverrides adds to s.overrides the schemas needed for t and for the types that t contains.
 func (s *schemas) supply(t reflect.Type) error {
 	if s.visited[t] || s.supplied[t] != nil {
 		return nil
@@ -131,7 +132,8 @@ func (s *schemas) supplyStruct(t reflect.Type) error {
 	return nil
 }
 
-// freeName returns the name of a new component. Types of different packages can have the same name.
+// freeName returns an unused component name for t. It appends a number if needed, since types of different packages can have
+// the same name.
 func (s *schemas) freeName(t reflect.Type) string {
 	base := strings.Trim(notInName.ReplaceAllString(t.Name(), "_"), "_")
 	name := base
@@ -141,7 +143,8 @@ func (s *schemas) freeName(t reflect.Type) string {
 	return name
 }
 
-// correct rewrites what package jsonschema makes of supplied schemas behind pointers.
+// fixPointerSchemas recursively repairs the overrides that package jsonschema has made nullable for pointers. It removes the
+// anyValue placeholder, and rewrites a nullable $ref as an anyOf.
 func correct(schema *jsonschema.Schema) {
 	if schema == nil {
 		return

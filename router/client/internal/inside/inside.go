@@ -11,15 +11,18 @@ type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 // Service is a *client.Service under test.
 type Service interface {
-	// RunJobs runs each job once, and returns their errors. wanted ends when they have to return, and valid with the lease.
+	// RunJobs runs each job once, and returns their errors. Canceling wanted asks the jobs to return. valid becomes
+	// Lease.Context, which ends when the lease is lost.
 	RunJobs(wanted, valid context.Context, term uint64) error
-	// Reads reports whether a loop over Events has subscribed to a topic or pattern.
+	// Reads reports whether a running Service.Events loop has subscribed to this topic or pattern.
 	Reads(topic string) bool
-	// Idle reports whether handlers and loops have processed the events that the router has sent so far.
+	// Idle reports whether the event handlers and Service.Events loops have processed all events that the router has sent so
+	// far.
 	Idle(ctx context.Context) bool
 }
 
-// Attach makes a *client.Service that has not run connect with dial, and leaves its jobs to the test. Package client sets it.
+// Attach prepares a *client.Service for a test, before it runs: the service will connect with dial, and its jobs will run
+// only through RunJobs. Package client sets this variable.
 var Attach func(service any, dial Dial) (Service, error)
 
 // AnswerURI returns the URI that a caller gets for the error of a handler. canceled is the error of the handler's context.

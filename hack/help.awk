@@ -1,5 +1,5 @@
 # Prints the help of the Makefiles. "target: ## text" describes a target, and "##@ Title" names the group of the targets
-# that follow in its file. The targets in the variable first are printed before all groups.
+# that follow in its file. The targets listed in the awk variable "first" are printed before all groups.
 
 FNR == 1 { group = "Other" }
 

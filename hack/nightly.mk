@@ -1,4 +1,4 @@
-# The search for faults that the gate leaves out: fresh seeds, long runs, and aims in wall time.
+# Tests that are left out of the checks for each commit: new random seeds, long runs, and targets measured in wall-clock time.
 
 ##@ Search for faults
 
@@ -20,7 +20,7 @@ NIGHTLY_released = 'test-released LEVEL=long'
 NIGHTLY_pods = e2e-long 'test-e2e LEVEL=long TESTFLAGS=-skip=TestOneDealer'
 NIGHTLY_weekly = $(foreach day,$(WEEKDAYS),$(or $(WEEKLY_$(day)),$(error WEEKDAYS has "$(day)"; the days are 1 to 7)))
 
-# The rarer steps take turns. Monday is 1.
+# Each of these steps runs on one day of the week. Monday is 1.
 WEEKDAYS ?= $(shell date -u +%u)
 WEEKLY_1 = test-no-loop
 WEEKLY_2 = test-growth-crds
@@ -51,13 +51,13 @@ sim: ## Run the simulation of the cluster protocol over more seeds (FIRST=1 SEED
 oracle: ## Run generated applications on one replica and on three, over more seeds (FIRST=1 SEEDS=100)
 	$(LEVEL_ENV) $(GO_TEST) $(ORACLE) -count=1 -timeout 0 -skip TestPoolUnderOverload $(CHOICE)
 
-# Change each condition of the votes, terms and leases in turn, and check that their tests notice.
+# Mutation test: alter each condition in package tenure (votes, terms and leases), one at a time, and check that a test fails.
 .PHONY: mutate
 mutate:
 	go run ./hack/mutate $(TENURE)
 
 FUZZTIME ?= 30s
-# Each is DIRECTORY:FUNCTION. Those of the codecs come first, since they have the fewest imports to instrument.
+# The fuzz targets, as DIRECTORY:FUNCTION. The codecs' targets come first, since they have the fewest imports to instrument.
 FUZZ_TARGETS = $(shell grep -roE '^func Fuzz[A-Za-z0-9]*' --include '*_test.go' router | sed 's|/[^/]*:func |:|' | grep -E '$(or $(value RUN),.)' | sort -r)
 
 # Run every fuzz target for a while (FUZZTIME=30s each, RUN= for some).
@@ -85,7 +85,7 @@ test-arm64:
 test-386:
 	GOARCH=386 go test -short ./router/wamp ./router/client/clienttest
 
-# Check that a call to all of 1,000 workers needs at most 15 times the routers' CPU time of one to 100.
+# Check that calling all of 1,000 workers costs the routers at most 15 times as much CPU time as calling all of 100.
 .PHONY: bench-call-all
 bench-call-all:
 	go test $(CONFORMANCE)/calls -timeout 0 -run '^$$' -bench '^BenchmarkCallAll$$' -benchtime 100x

@@ -32,12 +32,12 @@ manifests: tool/controller-gen tool/helm-docs
 	@{ printf 'apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata:\n  name: wamp-operator\nspec:\n'; \
 		sed -n '/^groups:/,$$p' $(CHART_DIR)/files/alerts.yaml | sed 's/^\(.\)/  \1/'; } > config/prometheus/prometheusrule.yaml
 	@cp $(CHART_DIR)/files/dashboard.json config/grafana/wamp-operator.json
-	@# helm-docs logs its errors and exits with 0.
+	@# helm-docs exits with 0 even after an error, so treat any output as a failure.
 	@! $(HELM_DOCS) --chart-search-root $(CHART_DIR) --sort-values-order file --log-level warning 2>&1 | grep .
 
 GENERATED := api $(CRD_DIR) config/rbac config/prometheus config/grafana $(CHART_DIR)/files $(CHART_DIR)/README.md docs/api.md
 
-# Fail when generated files are not what the sources give.
+# Regenerate the generated files, and fail if any of them was out of date.
 .PHONY: check-generated
 check-generated:
 	@before=$$(find $(GENERATED) -type f | sort | xargs $(SHA256)); \
@@ -49,7 +49,7 @@ check-generated:
 
 ##@ Tests
 
-# Repair and scale generated clusters with Kubernetes' scheduler and controllers.
+# Test the repair and scaling of randomly generated clusters against the real kube-scheduler and kube-controller-manager.
 .PHONY: test-placement
 test-placement: MORE_PROGRAMS := kube-scheduler kube-controller-manager
 test-placement: kube-tool
@@ -60,7 +60,7 @@ test-placement: kube-tool
 # Like deploy, these targets use kubectl's current context.
 KUBECTL ?= kubectl
 
-# A CRD that belongs to no release is marked as part of the one that deploy installs. Helm would refuse it otherwise.
+# CRDs that belong to no Helm release are marked as part of the release that make deploy installs. Helm would refuse them otherwise.
 .PHONY: install
 install: ## Install the CRDs into kubectl's current cluster
 	$(KUBECTL) apply --server-side --force-conflicts --field-manager=helm -k $(CRD_DIR)

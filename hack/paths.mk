@@ -1,9 +1,9 @@
 # Paths that the user chooses: the checkout, the cache, and variables such as DIST.
 #
-# They can contain spaces, at which both make and the shell split words. So they are never part of a target's name, and reach
+# These paths can contain spaces, at which make and the shell split words. So they are never part of a target's name, and reach
 # the shell only through the functions here. ROOT, CACHE and the variables that begin with them are quoted already.
 
-# quote returns a text as one word of the shell.
+# quote quotes $(1), so that the shell reads it as one word.
 quote = '$(subst ','\'',$(1))'
 
 # expand_home replaces a leading ~/, which not every shell expands in an argument of make.

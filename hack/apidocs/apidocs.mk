@@ -1,4 +1,4 @@
-# docs/api.md, from the doc comments of the types.
+# Generates the API reference, docs/api.md, from the doc comments in api/v1alpha1.
 
 APIDOCS_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 

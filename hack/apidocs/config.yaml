@@ -1,4 +1,4 @@
-# What docs/api.md leaves out: lists, and what routers read and report, which is no resource.
+# docs/api.md omits the List types, and the types that routers and the operator exchange, which are not resources.
 processor:
   # A field whose type is ignored is left out too, so RouterClientAuth has to stay.
   ignoreTypes: ["[.]Wamp[A-Za-z]*List$", "[.]Router([^C]|Co|Clu)"]

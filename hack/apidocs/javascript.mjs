@@ -35,7 +35,7 @@ function genericName(member) {
 }
 
 /**
- * Returns an overload as a caller writes it, without the devices that only keep overrides compiling.
+ * Returns the signature of an overload, without the type tricks that exist only to keep overriding methods compiling.
  * @param {SignatureReflection} overload
  */
 function signature(overload) {
@@ -57,7 +57,7 @@ function signature(overload) {
  * @param {DeclarationReflection} member
  */
 function signatures(member) {
-  // The overloads for an Api, and for a missing token, consist of helper types that the package does not export.
+  // Omit the overloads for a typed Api and for a missing token: they use helper types that the package does not export.
   const plain = (member.signatures ?? []).map(signature).filter((text) => !/SignatureOf|MissingTokens/.test(text));
   return [...new Set(plain)].join('\n');
 }
@@ -110,7 +110,7 @@ function* describe(member, exported) {
     yield* describeFunction(member, exported);
     return;
   }
-  // The definition of a computed type explains less than its comment.
+  // Omit the definition of a conditional or mapped type, which explains less than the type's comment.
   if (member.type && !['conditional', 'mapped'].includes(member.type.type)) {
     const line = `type ${genericName(member)} = ${member.type}`;
     yield code(line.length <= LINE_LENGTH ? line : line.replace(' = ', ' =\n  ').replace(' & ', '\n  & '));

@@ -13,7 +13,7 @@ This page describes everything that `wamp_service` and `wamp_service.testing` ex
 [Write a service](services.md) introduces the package, and the [client reference](client-reference.md) has its exact
 rules."""
 
-# Programs receive the other classes from the package, so their constructors are left out.
+# The classes whose constructors are documented. Programs never construct the other classes themselves.
 CONSTRUCTED = {"Service", "CallError", "CallOptions", "PublishOptions", "TestClient"}
 LINE_LENGTH = 80
 
@@ -43,7 +43,7 @@ def prose(member: griffe.Object) -> Iterator[str]:
 
 
 def default_of(parameter: griffe.Parameter, module: griffe.Module) -> str:
-    """Returns the default's source. The name of a private constant is replaced with its value."""
+    """Returns the source text of a parameter's default. The name of a constant is replaced with its value."""
     if isinstance(parameter.default, griffe.ExprName):
         return str(module[parameter.default.name].value)
     return str(parameter.default)
@@ -92,7 +92,7 @@ def describe_attribute(attribute: griffe.Attribute | griffe.Function) -> str:
 
 
 def is_computed(function: griffe.Function) -> bool:
-    """Reports whether a method has the package's own kind of property as its decorator."""
+    """Reports whether a method is decorated with _Computed, the package's variant of property."""
     return any(str(decorator.value) == "_Computed" for decorator in function.decorators)
 
 

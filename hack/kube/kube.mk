@@ -1,23 +1,23 @@
-# A Kubernetes for development and tests, and images without Docker. See README.md here.
+# Targets that run a local Kubernetes for development and tests, and build images without Docker. See README.md here.
 
 KUBE_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 
-# Forces one source of Kubernetes and Helm: conda-forge, archives or modules. See README.md.
+# If set, selects where the Kubernetes and Helm binaries come from: conda-forge, archives or modules. See README.md.
 PROGRAMS_FROM ?=
 export PROGRAMS_FROM
 
 # kube-up starts this many nodes.
 NODES ?= 1
 
-# How the cluster's DNS keeps its answers: fresh, cached or node-local. See README.md.
+# The caching mode of the cluster's DNS: fresh, cached or node-local. See README.md.
 DNS ?=
 
 # The kubeconfig that kube-up writes.
 KUBE_KUBECONFIG := $(WAMP_CACHE)/run/kubeconfig
 
 # Images are called IMAGE_REPO/NAME:IMAGE_TAG. IMAGES lists NAME=SOURCE, where SOURCE is a
-# directory with a main package or a static binary; EXTRA_IMAGES adds to it. They are also called
-# IMAGE_REPO/NAME:CHART_TAG, the names that the chart has when no value names a tag.
+# directory with a main package or a static binary; EXTRA_IMAGES adds to the list. Each image is also tagged
+# IMAGE_REPO/NAME:CHART_TAG, which the chart uses by default.
 IMAGE_REPO ?= ghcr.io/wamp-operator
 IMAGE_TAG ?= dev
 CHART_TAG := $(shell sed -n 's/^appVersion: *//p' $(KUBE_SRC)/../../charts/wamp-operator/Chart.yaml)
@@ -25,10 +25,10 @@ IMAGES ?= wamp-operator=./cmd/wamp-operator wamp-router=./cmd/wamp-router
 EXTRA_IMAGES ?=
 IMAGE_DIR := $(if $(WAMP_CACHE),$(WAMP_CACHE)/images)
 
-# Compiled rather than `go run`, which would not pass on the exit status.
+# The binary of hack/kube. It is built first, because `go run` would not pass on its exit status.
 KUBE = $(CACHE)/kube-tool
 
-# Put before a command whose tests need an API server or helm. It gets them the first time.
+# A prefix for commands whose tests need an API server or helm. It fetches those programs on first use.
 # A target can name further programs in MORE_PROGRAMS.
 WITH_KUBERNETES = bin="$$($(KUBE) binaries etcd kube-apiserver kubectl helm $(MORE_PROGRAMS))" && \
 	export KUBEBUILDER_ASSETS="$$bin" HELM="$$bin/helm" \

@@ -1,11 +1,11 @@
-# What a release consists of. Only the rehearsal pushes, to a registry of its own.
+# Targets that build and check the files of a release. Only the rehearsal test pushes anything, and only to its own registry.
 
 RELEASE_SRC := $(patsubst %/,%,$(dir $(lastword $(MAKEFILE_LIST))))
 DIST ?= dist
 
 ##@ Releases
 
-# The version of Helm decides the bytes of the chart.
+# Build Helm from its pinned module, because the bytes of the chart archive depend on Helm's version.
 release release-check: export PROGRAMS_FROM := modules
 
 .PHONY: release
@@ -13,13 +13,13 @@ release: kube-tool ## Make images, programs, chart, manifests, SBOMs and checksu
 	@bin="$$($(KUBE) binaries helm kubectl)" && \
 	go run ./$(RELEASE_SRC) -version '$(VERSION)' -out $(call path_in,DIST) -helm "$$bin/helm" -kubectl "$$bin/kubectl"
 
-# A version that no release has.
+# The version that release-check builds. No real release uses it.
 REHEARSAL = v$(CHART_TAG)-rehearsal
 
-# What the tools are built for in release-check. The others take ten minutes on a machine where nothing is built yet.
+# The operating systems for which release-check builds the CLIs. Adding darwin and windows takes ten minutes with an empty cache.
 SYSTEMS ?= linux
 
-# Make a release of the newest commit twice, in different places: it has to be the same (SYSTEMS=linux,darwin,windows for all).
+# Check that releases are reproducible: build HEAD in two directories and compare (SYSTEMS=linux,darwin,windows for all).
 .PHONY: release-check
 release-check: kube-tool
 	@$(GO_TEST) -short ./hack/packages ./$(RELEASE_SRC)

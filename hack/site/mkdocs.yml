@@ -14,7 +14,7 @@ validation:
   anchors: warn
 theme:
   name: material
-  font: false # the reader's own fonts, instead of a request to Google
+  font: false # use system fonts, to avoid a request to Google Fonts
   features:
   - content.action.edit
   - content.code.copy
@@ -37,7 +37,7 @@ markdown_extensions:
 - tables
 - toc:
     permalink: true
-    slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}} # the anchors that GitHub makes
+    slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}} # the same heading anchors as on GitHub
 - pymdownx.highlight
 - pymdownx.tabbed:
     alternate_style: true

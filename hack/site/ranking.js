@@ -4,7 +4,7 @@
 // section alone, which puts a passing mention ahead of the page that is about the word.
 'use strict';
 
-// The block keeps these names apart from the worker's own.
+// The block scope prevents these names from colliding with the search worker's globals.
 {
   /**
    * @typedef {{location: string, title: string, boost?: number}} Section A page's introduction, or a heading with its text.
@@ -15,13 +15,13 @@
 
   const lunr = Reflect.get(globalThis, 'lunr');
 
-  // What a term counts if it is not the very word that the reader has typed.
+  // The weights of inexact matches: a term with the same stem as the search word, and a term that only begins with it.
   const OTHER_FORM = 0.8;
   const LONGER_WORD = 0.3;
-  // What a word counts in a page's title and in a heading. In the text, it counts the logarithm of its frequency.
+  // The weights of a match in a page's title and in a heading. Matches in the text score the logarithm of their number.
   const IN_TITLE = 10;
   const IN_HEADING = 4;
-  // The theme multiplies the score of an introduction by this, whether the word is in the title or not.
+  // The theme multiplies the score of each page's introduction by this factor, even without a match in the title. search undoes that.
   const THEME_BONUS = 2.5;
 
   /** @type {Map<string, Section>} */
@@ -33,7 +33,7 @@
   /** @param {string} location */
   const pageOf = (location) => location.split('#')[0];
 
-  /** Makes one word of "log-in", "log in" and "login". @param {string} word */
+  /** Removes hyphens and spaces, so that "log-in", "log in" and "login" are equal. @param {string} word */
   const joined = (word) => word.replace(/[- ]/g, '');
 
   /** @param {string} word */
@@ -47,7 +47,7 @@
     return term.startsWith(word) ? LONGER_WORD : 0;
   };
 
-  /** Returns the sections that have a word, with their scores. @param {Index} index @param {string} word */
+  /** Returns the sections that contain word, with their scores. @param {Index} index @param {string} word */
   const searchWord = (index, word) => {
     /** @param {string} term */
     const weight = (term) => similarity(joined(term), joined(word));
@@ -82,7 +82,7 @@
     const found = new Map();
     for (const word of words) {
       for (const result of searchWord(this, word)) {
-        // Otherwise the theme would report a word as missing where it stands in another form.
+        // Mark the word as found. Otherwise the theme would report it as missing if the section has only another form of it.
         for (const part of word.split(/[- ]/)) result.matchData.metadata[part] ??= {};
         found.set(result.ref, [...(found.get(result.ref) ?? []), result]);
       }

@@ -1,4 +1,4 @@
-# The documentation as a site. MkDocs and Griffe come from conda-forge if micromamba is installed, and otherwise from PyPI.
+# Builds the documentation site. MkDocs and Griffe come from conda-forge if micromamba is installed, and otherwise from PyPI.
 # Mermaid, which draws the diagrams, comes from npm and is served with the pages.
 
 MKDOCS_VERSION := 1.6.1

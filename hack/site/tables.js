@@ -1,9 +1,9 @@
 // Marks the tables that are too wide for the screen, so that site.css can stack their cells on a phone.
 'use strict';
 
-// Sentences are hard to read in a column of fewer pixels.
+// The minimum width in pixels of a cell with prose. Sentences are hard to read in a narrower column.
 const NARROWEST_PROSE = 130;
-const SHORTEST_PROSE = 60; // characters
+const SHORTEST_PROSE = 60; // a cell with at least this many characters is considered prose
 
 /** @param {HTMLTableElement} table */
 function fits(table) {
@@ -24,7 +24,7 @@ function stack(table) {
 let measuredWidth = 0;
 
 function stackWideTables() {
-  if (innerWidth === measuredWidth) return; // a phone changes its height while the reader scrolls
+  if (innerWidth === measuredWidth) return; // scrolling on a phone resizes only the height
   measuredWidth = innerWidth;
   const tables = [...document.querySelectorAll('table')];
   for (const table of tables) delete table.dataset.stacked;

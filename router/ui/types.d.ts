@@ -1,5 +1,5 @@
-// What the server of this package sends to the page, for the type check of assets/. The Go types of the same names
-// describe the fields.
+// Types of the JSON that this package's server sends to the page, for the type check of assets/. The corresponding Go types
+// document the fields.
 
 type Severity = "error" | "warning" | "risk" | "notice";
 type Child = Node | string | null | undefined | false;
@@ -142,7 +142,7 @@ interface Turns {
   owner: string;
 }
 
-/** JournalEvent is the Go type Event. */
+/** JournalEvent is a change of a procedure's callees or of a router's reachability. It mirrors the Go type Event. */
 interface JournalEvent {
   id: number;
   at: number;
@@ -154,7 +154,7 @@ interface JournalEvent {
   cause?: string;
 }
 
-/** ProcedureWindow is the Go type window. */
+/** ProcedureWindow is a query that selects undeclared procedures. */
 interface ProcedureWindow {
   realm?: string;
   text?: string;
@@ -263,15 +263,15 @@ interface Realm {
   topicCount: number;
 }
 
-// The rest belongs to the page alone.
+// The following types are used only within the page; the server does not send them.
 
-/** Changed is what a message has changed in the store. */
+/** Changed says which parts of the store a message from the server has changed. */
 interface Changed {
   live?: boolean;
   cluster?: boolean;
   services?: boolean;
   history?: boolean;
-  /** set reports that procedures were added or removed. */
+  /** set is true if procedures were added or removed. */
   set?: boolean;
   procedures?: Set<string>;
   activity?: boolean;
@@ -279,13 +279,13 @@ interface Changed {
   events?: JournalEvent[];
 }
 
-/** Wanted is what a view shows. The server asks the routers for nothing else. */
+/** Wanted lists the data that a view displays. The server polls the routers only for that data. */
 interface Wanted {
   procedures: ProcedureView[];
   callees?: boolean;
   service?: string;
   ranked?: boolean;
-  /** window selects undeclared procedures, of which the page has no others. */
+  /** window selects the undeclared procedures to fetch. The server sends no other undeclared procedures. */
   window?: ProcedureWindow;
 }
 
@@ -299,10 +299,10 @@ interface View {
 interface Column<Row> {
   title: string;
   cell(row: Row): Child | Child[];
-  /** order returns what the column is sorted by. Numbers are sorted with the largest first. */
+  /** order returns the row's sort key for this column. Numbers are sorted with the largest first. */
   order?(row: Row): string | number;
   class?: string;
-  /** label follows the value where a narrow window has no heads of columns. */
+  /** label is shown after the cell's value on narrow screens, where the column headers are hidden. */
   label?: string;
   /** singular replaces label after the value 1. */
   singular?: string;

@@ -1,4 +1,4 @@
-// The addresses of the views.
+// Builds the URL fragments that link to the views of procedures and services.
 
 /** @param {Key} procedure */
 export const procedureAddress = ({ realm, match, uri }) => `#/procedure/${encodeURIComponent(realm)}/${match}/${encodeURIComponent(uri)}`;
@@ -12,7 +12,7 @@ export function subjectAddress({ service, realm = "", match = "exact", uri = "" 
 }
 
 /**
- * subjectKey identifies a service, or a declared procedure outside of services.
+ * subjectKey returns a unique map key for a service, or for a declared procedure that belongs to no service.
  * @param {Subject} subject
  */
 export const subjectKey = ({ service, realm, match, uri = "" }) => service ?? `${realm}\n${match}\n${uri}`;

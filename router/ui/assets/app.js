@@ -1,4 +1,4 @@
-// The frame of the page: which view is shown, and what every view has around it.
+// The page's entry point. It shows the view that the URL fragment selects, and handles the header and the keyboard shortcuts.
 import { byId, plural, setText } from "./dom.js";
 import { connect, connecting, stale, store, watch } from "./store.js";
 import { callsView } from "./calls.js";
@@ -15,7 +15,7 @@ const name = byId("name");
 const state = byId("state");
 const announce = byId("announce");
 /**
- * views has for each the title, the function that makes it, and its entry in the navigation.
+ * views maps the first segment of the URL fragment to a view's title, its constructor, and the navigation tab to highlight.
  * @type {Record<string, {title: string, make: (path: string[]) => View, tab: string}>}
  */
 const views = {
@@ -33,9 +33,9 @@ const shortcuts = { 1: "#/", 2: "#/procedures", 3: "#/realm", 4: "#/events", 5: 
 
 /** @type {View | undefined} */
 let view;
-let kind = "services"; // of the view
+let kind = "services"; // the current view's key in views
 /** @type {string | undefined} */
-let opened; // its hash
+let opened; // the URL fragment of the current view
 
 function open() {
   if (location.hash === opened) return;
@@ -93,7 +93,7 @@ connect((changed) => {
 
 addEventListener("hashchange", open);
 document.querySelector(".skip")?.addEventListener("click", (e) => {
-  e.preventDefault(); // the hash selects the view
+  e.preventDefault(); // following the link would change the URL fragment, and thus the view
   main.focus();
 });
 addEventListener("keydown", (e) => {

@@ -1,4 +1,4 @@
-// The recent failed and slow calls. They are read every few seconds while they are on the screen.
+// The view of recent failed and slow calls. It polls the server every few seconds while it is visible.
 import { ago, count, duration, el, patch, setText } from "./dom.js";
 import { subjectAddress } from "./addresses.js";
 import { badge } from "./problems.js";
@@ -99,7 +99,7 @@ function called(group) {
 }
 
 /**
- * toneOf is amber for what any client can cause.
+ * toneOf returns the severity for a group's badge. Failures that any client can cause are only warnings.
  * @param {CallGroup} group
  */
 function toneOf({ failed, cause }) {

@@ -1,12 +1,12 @@
-// The calls of the last 15 minutes. Routers keep them, so a page has them from its start.
+// Charts of the calls in the last 15 minutes. The routers store the series, so the charts are complete as soon as the page opens.
 import { duration, el, rate, setText, svg } from "./dom.js";
 import { ask } from "./store.js";
 
 const width = 360;
 const height = 60;
 const readEvery = 5000;
-const spans = [1, 5, 15]; // in minutes
-let chosenSpan = 0; // 0 until the reader chooses a span, which then holds for all views
+const spans = [1, 5, 15]; // the time spans that the user can choose, in minutes
+let chosenSpan = 0; // the span that the user has chosen for all charts, or 0 to choose automatically
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
 
 /**
@@ -25,7 +25,7 @@ export const measures = {
 };
 
 /**
- * followSeries reads a series again and again while the page is visible. It returns a function that stops that.
+ * followSeries polls the time series of a subject while the page is visible. It returns a function that stops the polling.
  * @param {Subject} subject is empty for the whole cluster
  * @param {(series: SeriesView) => void} take
  */
@@ -37,7 +37,7 @@ export function followSeries(subject, take) {
   async function read() {
     if (!document.hidden) {
       /** @type {SeriesView | null} */
-      const series = await ask("series", subject).catch(() => null); // the header reports a lost connection
+      const series = await ask("series", subject).catch(() => null); // ignore errors: the page's header shows a lost connection
       if (stopped) return;
       answered ||= !!series?.points.length;
       if (series?.points.length) take(series);
@@ -84,7 +84,7 @@ export function charts(shown) {
     node,
     /**
      * @param {SeriesView} series
-     * @param {Incident[]} incidents whose failures are marked
+     * @param {Incident[]} incidents each failure among them is marked on the time axis
      */
     show(series, incidents) {
       node.hidden = false;
@@ -105,7 +105,7 @@ function fittingSpan({ points }) {
 }
 
 /**
- * lastMinutes returns the end of a series.
+ * lastMinutes returns a copy of series with only the points of the last minutes.
  * @param {SeriesView} series
  * @param {number} minutes
  * @returns {SeriesView}
@@ -178,8 +178,8 @@ function chart(measure) {
 /**
  * outline returns the SVG path through samples.
  * @param {{x: number, value: number}[]} samples
- * @param {number} room is the height of the drawing
- * @param {number} [top] is the value at its top; by default the largest one
+ * @param {number} room is the height of the drawing, in SVG units
+ * @param {number} [top] is the value at the top edge; by default the largest sample
  */
 export function outline(samples, room, top = Math.max(...samples.map((sample) => sample.value))) {
   const margin = 2;

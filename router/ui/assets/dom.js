@@ -1,4 +1,4 @@
-// Elements and formats. All text becomes text nodes: nothing that a client chose is ever parsed as HTML.
+// Helpers that create DOM elements and format numbers. All text becomes text nodes, so strings from clients are never parsed as HTML.
 
 const SVG = "http://www.w3.org/2000/svg";
 
@@ -26,7 +26,7 @@ export const el = (tag, props, ...children) => fill(document.createElement(tag),
 export const svg = (tag, props, ...children) => fill(document.createElementNS(SVG, tag), props, children);
 
 /**
- * setText changes a text only when it differs, so that nothing is drawn for nothing.
+ * setText sets the text of node only if it differs, which avoids needless rendering.
  * @param {Node} node
  * @param {string | number} value
  */
@@ -36,7 +36,7 @@ export function setText(node, value) {
 }
 
 /**
- * patch sets the children of a node. It keeps those that are equal to the new ones, with their focus and selection.
+ * patch sets the children of parent. Unchanged children stay in the DOM, so that they keep their focus and text selection.
  * @param {Element} parent
  * @param {(Node | string)[]} children
  */
@@ -87,13 +87,13 @@ export const count = (n) => numbers.format(n);
 export const plural = (n, one) => `${count(n)} ${one}${n === 1 ? "" : "s"}`;
 
 /**
- * rate writes calls a second: 0, 0.4, 12, 1,040.
+ * rate formats a rate per second: 0, 0.4, 12, 1,040.
  * @param {number} r
  */
 export const rate = (r) => (r > 0 && r < 9.95 ? r.toFixed(1).replace(/\.0$/, "") : count(Math.round(r)));
 
 /**
- * duration writes milliseconds: <0.1 ms, 2.5 ms, 120 ms, 1.2 s.
+ * duration formats a time in milliseconds: <0.1 ms, 2.5 ms, 120 ms, 1.2 s.
  * @param {number} ms
  */
 export function duration(ms) {
@@ -103,8 +103,8 @@ export function duration(ms) {
 }
 
 /**
- * callCells writes what became of calls: how many a second, the share of errors, the p99 and the waiting ones. Nothing
- * is written of what is not known.
+ * callCells returns the texts of four table cells: calls per second, error percentage, p99 latency, and waiting calls.
+ * The text of an unknown value is empty.
  * @param {CallFigures | undefined} f
  */
 export function callCells(f) {
@@ -123,7 +123,7 @@ const clocks = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-di
 export const clock = (at) => clocks.format(at);
 
 /**
- * ago writes how long something has been so: 12s, 5m, 3h, 8d.
+ * ago formats the time that has passed since at: 12s, 5m, 3h, 8d.
  * @param {number} at is in milliseconds since 1970
  */
 export function ago(at) {

@@ -1,4 +1,4 @@
-// What has happened to one procedure while the page was open, in words.
+// Describes the changes of callees and routers in sentences, such as a callee joining or taking over.
 import { clock, el } from "./dom.js";
 import { procedureAddress } from "./addresses.js";
 import { briefNameOf, nameOf } from "./store.js";
@@ -9,7 +9,7 @@ const link = (p) => el("a", { href: procedureAddress(p), class: "uri" }, p.uri |
 const signs = { lost: "✕", back: "✓", joined: "+", left: "−", takeover: "⇄" };
 
 /**
- * causes are the reasons for a take-over, in words.
+ * causes maps the cause of a take-over to the text that the page shows.
  * @type {Record<string, string | undefined>}
  */
 const causes = {
@@ -27,9 +27,9 @@ const causes = {
 };
 
 /**
- * sentence returns an event as nodes.
+ * sentence returns a sentence that describes e, as DOM nodes and strings.
  * @param {JournalEvent} e
- * @param {boolean} [of] names the procedure, where the reader does not see which one it is
+ * @param {boolean} [of] adds a link to the procedure, for use outside of that procedure's view
  * @returns {(Node | string)[]}
  */
 export function sentence(e, of) {
@@ -56,7 +56,7 @@ export function sentence(e, of) {
 }
 
 /**
- * list returns events as a list, the newest first.
+ * list renders events as an HTML list. The caller passes the newest first.
  * @param {JournalEvent[]} events
  */
 export function list(events) {

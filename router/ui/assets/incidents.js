@@ -1,22 +1,22 @@
-// What has happened: one entry for each incident, which unfolds.
+// The lists of incidents. Each entry expands to show the incident's events.
 import { ago, count, el, patch, plural, setText } from "./dom.js";
 import { subjectAddress, subjectKey } from "./addresses.js";
 import { store } from "./store.js";
 
-const recentFor = 60 * 60 * 1000; // how long a failure comes before newer routine
-const fewEvents = 8; // so many fit on the first screen
+const recentFor = 60 * 60 * 1000; // how long a failure is listed above newer routine incidents, in ms
+const fewEvents = 8; // the latest failure starts expanded if it has at most this many events, which fit on the screen
 const linkedSubjects = 5;
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
 const calendar = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
 
 /**
- * The entries that the reader has opened or closed, by identityOf.
+ * toggled records whether the user has expanded (true) or collapsed (false) an entry. Its keys come from identityOf.
  * @type {Map<string, boolean>}
  */
 const toggled = new Map();
 
 /**
- * identityOf stays the same while an incident grows.
+ * identityOf returns a key for an incident. The key stays the same when events are added to the incident.
  * @param {Incident} incident
  */
 const identityOf = (incident) => incident.began.slice(0, "2006-01-02T15:04:05".length) + (incident.subjects?.[0]?.service ?? "");
@@ -25,7 +25,7 @@ const identityOf = (incident) => incident.began.slice(0, "2006-01-02T15:04:05".l
 export const isRecentFailure = (incident) => incident.severity === "failure" && Date.now() - Date.parse(incident.ended) < recentFor;
 
 /**
- * incidentsOf returns the incidents of a subject, or all.
+ * incidentsOf returns the incidents that affect subject, or all incidents if subject is omitted.
  * @param {Subject} [subject]
  */
 export function incidentsOf(subject) {
@@ -34,7 +34,7 @@ export function incidentsOf(subject) {
 }
 
 /**
- * latestIncidents returns a section with a few incidents. Routine never displaces a recent failure.
+ * latestIncidents returns a section with the newest incidents. Recent failures come first, so routine incidents never displace them.
  * @param {number} most
  */
 export function latestIncidents(most) {
@@ -93,7 +93,7 @@ function nothing() {
 }
 
 /**
- * time writes a time of day, with the date unless that is today.
+ * time formats a timestamp as a time of day, preceded by the date unless that is today.
  * @param {string} text
  */
 function time(text) {
@@ -103,7 +103,7 @@ function time(text) {
 
 /**
  * @param {Incident} incident
- * @param {boolean} open is the state until the reader chooses one
+ * @param {boolean} open is true if the entry is expanded by default; the user's choice overrides it
  */
 function entry(incident, open) {
   const identity = identityOf(incident);
@@ -125,7 +125,7 @@ function entry(incident, open) {
 }
 
 /**
- * age changes once a minute at most, so that an entry is rarely drawn anew under the reader's hand.
+ * age formats the time since at. The text changes at most once a minute, so an entry is rarely replaced while the user is using it.
  * @param {number} at
  */
 function age(at) {

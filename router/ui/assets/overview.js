@@ -1,4 +1,4 @@
-// The first view: whether anything is wrong, what has happened, the services with the worst first, and the routers.
+// The start view: the cluster's overall health, the latest incidents, the services (least healthy first), and the routers.
 import { callCells, count, el, patch, plural, throttled } from "./dom.js";
 import { subjectAddress, subjectKey } from "./addresses.js";
 import { charts, followSeries, measures } from "./charts.js";
@@ -11,7 +11,7 @@ import { table } from "./table.js";
 const rank = { error: 0, warning: 1, risk: 2, notice: 3, none: 4 };
 
 /**
- * Row is a WampService, or a procedure that a WampProcedure declares outside of services.
+ * Row is a row of the services table: a WampService, or a WampProcedure that belongs to no service.
  * @typedef {object} Row
  * @property {Subject} subject
  * @property {string} key
@@ -26,7 +26,7 @@ const rank = { error: 0, warning: 1, risk: 2, notice: 3, none: 4 };
 /** @returns {View} */
 export function overview() {
   /** @type {Map<string, CallFigures>} */
-  let figures = new Map(); // by subjectKey
+  let figures = new Map(); // maps each row's subjectKey to its call statistics
   let counted = false;
   /** @type {Row[]} */
   let rows = [];
@@ -76,7 +76,7 @@ export function overview() {
     routers.show();
   });
 
-  // Thousands of procedures may change in many messages.
+  // Throttle the drawing, because thousands of procedures may change in a burst of messages.
   const drawServices = throttled(() => {
     rows = collectRows();
     services.show(rows);
@@ -115,7 +115,7 @@ export function errors(figures) {
   return figures?.errors ? el("span", { class: "error" }, text) : text;
 }
 
-/** collectRows returns the services and the procedures outside of them, the worst first. */
+/** collectRows returns a row for each service and each declared procedure without a service, the least healthy first. */
 function collectRows() {
   /** @type {Row[]} */
   const rows = (store.services ?? []).map((service) => ({
@@ -161,8 +161,8 @@ function activeText(invoke, instances, holder) {
 }
 
 /**
- * otherProcedures returns the line about the procedures that the table does not cover.
- * @param {number} listed is the number of its rows
+ * otherProcedures returns the footer of the services table, which counts the undeclared procedures.
+ * @param {number} listed is the number of rows in that table
  */
 function otherProcedures(listed) {
   if (!store.loaded || !store.services) return [];
@@ -184,7 +184,7 @@ function allServed(rows) {
 }
 
 /**
- * judge returns the line that says whether anything is wrong now.
+ * judge returns the headline that summarizes the cluster's current health.
  * @param {ClusterView} cluster
  * @param {Row[]} rows
  */

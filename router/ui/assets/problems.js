@@ -1,16 +1,16 @@
-// What needs attention: states as badges, problems as cards, and commands to copy.
+// Renders status badges, cards that describe problems, and commands with a Copy button.
 import { ago, el, plural } from "./dom.js";
 import { procedureAddress, serviceAddress } from "./addresses.js";
 
 const shownProblems = 3;
 const signs = { error: "✕", warning: "▲", risk: "◆", notice: "◇", good: "●", idle: "○" };
-let unfolded = false; // the reader has opened the further problems
-// copied is the command that was copied last, with the text of its button. A command that is drawn again must equal the
-// present one, or it would lose its selection.
+let unfolded = false; // true if the user has expanded the list of further problems
+// copied is the command that was copied last, with the text of its button. A redrawn command must equal its node in the DOM,
+// or patch would replace that node and lose the text selection.
 let copied = { line: "", button: "" };
 
 /**
- * badge returns a state. Its sign and its shape tell the severities apart without colour.
+ * badge returns a label that shows a state. Its symbol and shape distinguish the severities without relying on colour.
  * @param {keyof typeof signs} severity
  * @param {string} text
  */
@@ -19,9 +19,10 @@ export function badge(severity, text) {
 }
 
 /**
- * cards returns a card for each subject, in the order of the subjects' first problems.
+ * cards returns a card for each service or procedure with problems, and for each other problem, in the order of problems.
+ * The end of a long list is collapsed.
  * @param {ProblemView[]} problems
- * @param {boolean} [linked] makes titles lead to the procedure or service
+ * @param {boolean} [linked] turns each title into a link to its procedure or service
  */
 export function cards(problems, linked) {
   const groups = groupBySubject(problems);
@@ -36,7 +37,7 @@ export function cards(problems, linked) {
 }
 
 /**
- * groupBySubject groups the problems of each service, and of each procedure outside of services. Any other problem stays alone.
+ * groupBySubject groups problems by their service, or else by their procedure. A problem with neither forms a group of its own.
  * @param {ProblemView[]} problems
  */
 function groupBySubject(problems) {
@@ -51,8 +52,8 @@ function groupBySubject(problems) {
 }
 
 /**
- * card returns the card of one subject. It shows each command once.
- * @param {ProblemView[]} problems begin with the most severe one
+ * card renders one group of problems. A command that several of them suggest appears only once.
+ * @param {ProblemView[]} problems must begin with the most severe problem
  * @param {boolean} [linked]
  */
 function card(problems, linked) {
@@ -88,7 +89,7 @@ export function command({ purpose, line }) {
   const node = el("div", { class: "command" }, el("span", { class: "purpose" }, purpose), code, button);
 
   async function copy() {
-    getSelection()?.selectAllChildren(code); // a page at a plain IP address has no clipboard
+    getSelection()?.selectAllChildren(code); // allows copying by hand where the Clipboard API is missing, as over plain HTTP
     try {
       await navigator.clipboard.writeText(line);
       copied = { line, button: "Copied" };

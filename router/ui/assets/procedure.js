@@ -1,4 +1,4 @@
-// One procedure: who gets the calls, live, and what has happened to it.
+// The view of one procedure: its callees, which of them currently gets the calls, and its recent changes.
 import { ago, callCells, el, patch, plural, rate, setText } from "./dom.js";
 import { serviceAddress } from "./addresses.js";
 import { charts, followSeries, measures } from "./charts.js";
@@ -8,9 +8,9 @@ import { ask, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store, turnsOf
 import { cards } from "./problems.js";
 import { ring } from "./ring.js";
 
-const ringSize = 16; // more callees are only in the table
+const ringSize = 16; // with more callees, the ring is hidden and only the table is shown
 const tableSize = 200;
-const farewell = 5000; // how long a callee that left stays visible
+const farewell = 5000; // how long a callee stays visible after it has left, in ms
 
 const figureLabels = ["calls/s", "errors", "p99", "waiting"];
 
@@ -37,7 +37,8 @@ const rules = {
  */
 export function procedureView([realm, match, uri]) {
   const key = keyOf({ realm, match, uri });
-  // An empty URI selects nothing. Its prefix and its wildcard are the first procedures of their realm.
+  // The server cannot select by an empty URI. The prefix and wildcard procedures with that URI sort first in their realm,
+  // so request the first two.
   const selection = uri ? { uri } : { realm, limit: 2 };
   const about = el("p", { class: "about" }), explained = el("p", { class: "rule" }), banner = el("p", { class: "banner", hidden: true });
   const rows = el("tbody"), events = el("div"), more = el("p", { class: "quiet" });
@@ -63,15 +64,15 @@ export function procedureView([realm, match, uri]) {
 
   /** @type {ProcedureView} */
   let p = { realm, match, uri, callees: [] };
-  /** @type {Map<number, Principal>} by session */
+  /** @type {Map<number, Principal>} maps each callee's session id to its authid and role */
   const who = new Map();
   /** @type {JournalEvent[]} */
   let past = [];
   /** @type {CalleeView[]} */
   let gone = [];
-  /** @type {HTMLElement[]} the cell with the state of each callee, by place */
+  /** @type {HTMLElement[]} the State cell of each callee, in the order of p.callees */
   let calls = [];
-  /** @type {Map<number, HTMLElement[]>} the cells with the figures of a callee, by session */
+  /** @type {Map<number, HTMLElement[]>} maps each callee's session id to the cells with its call statistics */
   const counted = new Map();
   let asked = "";
   let quiet = 0;
@@ -79,7 +80,7 @@ export function procedureView([realm, match, uri]) {
   const visible = () => [...p.callees, ...gone].sort((a, b) => a.stamp - b.stamp);
 
   /**
-   * concerns reports whether a problem is one of this procedure, or of its service as a whole.
+   * concerns reports whether a problem affects this procedure, or its service as a whole.
    * @param {ProblemView} problem
    */
   const concerns = (problem) => (problem.procedure ? keyOf(problem.procedure) === key : !!p.service && problem.service === p.service);
@@ -132,7 +133,8 @@ export function procedureView([realm, match, uri]) {
     return p.invoke === "roundrobin" && !p.rule ? "in turn" : "any";
   }
 
-  // turn moves the hand to the callee of the next call.
+  // turn updates the call statistics, and marks the callee of the next call in the ring and the table.
+  // next is the index of the marked callee: -1 for none, and -2 after a redraw.
   let next = -2;
   function turn() {
     const now = nextOf(p);
@@ -175,7 +177,7 @@ export function procedureView([realm, match, uri]) {
     }));
   }
 
-  // details asks for the names of the callees, and for earlier events, when the callees have changed.
+  // details fetches the callees' principals and the procedure's earlier events, if the callees have changed since the last fetch.
   async function details() {
     const now = p.callees.map((c) => c.session).join();
     if (!store.loaded || now === asked) return;
@@ -189,7 +191,7 @@ export function procedureView([realm, match, uri]) {
       events.replaceChildren(list(past));
       draw();
     } catch {
-      asked = ""; // the next change asks again
+      asked = ""; // retry at the next change
     }
   }
 

@@ -1,21 +1,22 @@
-// The list of procedures. Only the rows in the window exist.
+// The list of procedures. It uses virtual scrolling: only the rows in or near the viewport are in the DOM.
 import { callCells, count, el, plural, rate, setText } from "./dom.js";
 import { procedureAddress } from "./addresses.js";
 import { activeOf, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store, turnsOf, watch } from "./store.js";
 
 const shownCallees = 6;
 const chipRoom = 44; // characters that fit into the column of callees
-const chipFrame = 5; // the border and the mark of a chip, in characters
+const chipFrame = 5; // the width of the border and symbol around a callee's name, in characters
 const longestName = 14;
-const spare = 4; // rows above and below the window
+const spare = 4; // extra rows that are rendered above and below the viewport
 
-const pageSize = 500; // undeclared procedures that are read at a time
+const pageSize = 500; // how many undeclared procedures are fetched at a time
 const mostUndeclared = 10000;
 
-const rerankEvery = 2000; // rows must stay long enough to be clicked
+const rerankEvery = 2000; // the minimum time between two sorts, in ms, so that a row stays put long enough to be clicked
 
 /**
- * rankings are the orders by figures: the column, the name of its button, and the value of which the largest comes first.
+ * rankings lists the ways to sort by call statistics. Each has a column title, a button label, and a function that
+ * returns the value to sort by, largest first.
  * @type {Record<string, {column: string, name?: string, of: (f: CallFigures) => number}>}
  */
 const rankings = {
@@ -28,7 +29,7 @@ const rankings = {
 /** @type {Record<string, number | undefined>} */
 const steps = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10, Home: -Infinity, End: Infinity };
 
-// What was chosen last in the list of all procedures is there again when that is opened again.
+// The filters, sort order and selected row of the list of all procedures. They are restored when the user returns to the list.
 const remembered = { text: "", realm: "", problems: false, ranking: "", at: 0 };
 
 /**
@@ -41,9 +42,9 @@ export function proceduresView([text]) {
 }
 
 /**
- * procedureList lists the procedures of a service, or all.
+ * procedureList returns a view that lists the procedures of service, or all procedures if service is empty.
  * @param {string} service
- * @param {() => Wanted} [wantedByView] is that of a view that shows more than the list
+ * @param {() => Wanted} [wantedByView] returns the data that the enclosing view needs, if the list is part of a larger view
  * @returns {Required<View>}
  */
 export function procedureList(service, wantedByView) {
@@ -74,11 +75,11 @@ export function procedureList(service, wantedByView) {
   /** @type {ProcedureView[]} */
   let found = [];
   let late = 0;
-  let counted = store.cluster?.undeclared; // when the list was last collected
-  let limit = pageSize; // of the undeclared procedures
-  let unread = 0; // undeclared procedures that match and are beyond the limit
-  let rankedAt = 0; // when the order was last computed from new figures
-  /** @type {Map<string, ReturnType<typeof row>>} by key: those in the window */
+  let counted = store.cluster?.undeclared; // the number of undeclared procedures at the last update
+  let limit = pageSize; // how many undeclared procedures to request
+  let unread = 0; // how many undeclared procedures match the filter but were not fetched
+  let rankedAt = 0; // when the list was last sorted by new call statistics
+  /** @type {Map<string, ReturnType<typeof row>>} maps keyOf(procedure) to its row, for the rendered rows */
   const rows = new Map();
   const place = new ResizeObserver(() => draw());
   place.observe(box);
@@ -94,16 +95,16 @@ export function procedureList(service, wantedByView) {
     realm.hidden = realms.length < 2;
   }
 
-  /** undeclared returns the undeclared procedures that the list needs. They have no service and no problem. */
+  /** undeclared returns the query for undeclared procedures, or undefined if a filter for a service or problems excludes them. */
   const undeclared = () => (service || chosen.problems ? undefined : { realm: chosen.realm, text: chosen.text, limit });
 
-  /** countAll returns how many procedures exist, including the undeclared ones that were not read. */
+  /** countAll returns how many procedures exist, including undeclared procedures that have not been fetched. */
   function countAll() {
     const others = service ? undefined : store.cluster?.undeclared;
     return others === undefined ? all.length : others + all.filter((p) => p.declared).length;
   }
 
-  // refilter filters the current procedures. Those of the last collect may have older notes.
+  // refilter reloads the procedures from the store before it filters, because the notes of the cached ones may be outdated.
   function refilter() {
     collect();
     filter();
@@ -138,7 +139,7 @@ export function procedureList(service, wantedByView) {
     filter();
   }
 
-  // rank moves the procedures with figures to the front of found.
+  // rank sorts found by the chosen statistic, largest first, and marks the button of that order as pressed.
   function rank() {
     for (const button of node.querySelectorAll("[data-ranking]")) button.ariaPressed = String(button.getAttribute("data-ranking") === chosen.ranking);
     if (!chosen.ranking) return;
@@ -188,7 +189,7 @@ export function procedureList(service, wantedByView) {
     dispatch();
   }
 
-  // dispatch reports the procedures in the window, a little later during scrolling.
+  // dispatch tells the server which procedures are visible. It is debounced, so that scrolling causes few requests.
   function dispatch() {
     clearTimeout(late);
     late = setTimeout(() => node.isConnected && watch((wantedByView ?? view.wanted)()), 120);
@@ -244,10 +245,10 @@ export function procedureList(service, wantedByView) {
   return view;
 }
 
-/** @type {Record<string, string | undefined>} by role */
+/** @type {Record<string, string | undefined>} maps a callee's role to the CSS class of its label */
 const chipStates = { active: " active", drained: " drained", unreachable: " failing", ejected: " failing" };
 
-// row is a line of the list.
+// row creates a row of the list, with methods that display a procedure in it.
 function row() {
   const uri = el("span", { class: "uri" }), policy = el("span", { class: "policy" }), callees = el("span", { class: "callees" });
   const said = el("span", { class: "note" });
@@ -256,7 +257,7 @@ function row() {
     node: el("a", { class: "row", role: "option", tabindex: "-1" }, uri, policy, callees, said, el("span", { class: "figures" }, figures)),
     /** @type {ProcedureView | null} */
     p: null,
-    /** @type {HTMLElement[]} by the place of the callee */
+    /** @type {HTMLElement[]} the label of each displayed callee, at the callee's index in p.callees */
     chips: [],
     next: -1,
     /** @param {ProcedureView} p */
@@ -291,7 +292,7 @@ function row() {
       }
       const turns = turnsOf(r.p);
       const cells = callCells(store.figures.get(keyOf(r.p)));
-      if (next >= 0 && turns) cells[0] = rate(turns.rate); // it is newer
+      if (next >= 0 && turns) cells[0] = rate(turns.rate); // the rotation's rate is more recent than store.figures
       if (!r.p.declared) cells[1] = "n/a";
       for (const [i, cell] of figures.entries()) setText(cell, cells[i]);
       figures[1].classList.toggle("bad", !/^(0%|n\/a)?$/.test(cells[1]));
@@ -304,7 +305,7 @@ function row() {
 }
 
 /**
- * chipName returns the name of one of several callees. Names of pods differ at their end.
+ * chipName returns the name on a callee's label. With several callees, it keeps only the end of a long name, where pod names differ.
  * @param {Callee} c
  * @param {number} callees
  */
@@ -314,7 +315,7 @@ function chipName(c, callees) {
 }
 
 /**
- * fitting returns the indexes of the callees that a row has room for. The active one is among them.
+ * fitting returns the indexes of the callees whose labels fit into a row. The active callee is always included.
  * @param {Callee[]} callees
  * @param {number} active
  */

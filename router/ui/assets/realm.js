@@ -1,4 +1,4 @@
-// The sessions and topics of a realm. They are read every few seconds while they are on the screen.
+// The view of a realm's sessions and topics. It polls the server every few seconds while it is visible.
 import { ago, count, el, setText } from "./dom.js";
 import { ask } from "./store.js";
 import { table } from "./table.js";

@@ -1,8 +1,8 @@
-// The callees of a procedure in a circle, in their order, with a hand that points to the one that gets the call.
+// Draws the callees of a procedure in a circle, in order. An arrow, like a clock's hand, points to the callee of the next call.
 import { setText, still, svg } from "./dom.js";
 
 const size = 400, middle = size / 2;
-const swing = 6; // calls a second up to which the hand turns, instead of jumping
+const swing = 6; // the call rate per second up to which the arrow is animated; above it, the arrow jumps
 
 export function ring() {
   const nodes = svg("g"), track = svg("circle", { class: "track", cx: middle, cy: middle });
@@ -10,17 +10,17 @@ export function ring() {
   const hand = svg("g", { class: "hand" }, arrow);
   const words = svg("text", { class: "center", x: middle, y: middle + 5 });
   const node = svg("svg", { class: "ring", viewBox: `0 0 ${size} ${size}`, role: "img" }, track, hand, svg("circle", { class: "hub", cx: middle, cy: middle, r: 44 }), words, nodes);
-  /** @type {Map<number, {angle: number, node: Element}>} by session, with the angle in degrees */
+  /** @type {Map<number, {angle: number, node: Element}>} maps each callee's session id to its angle in degrees and its node */
   let places = new Map();
   let angle = 0;
   /** @type {Element | null} */
   let pointed = null;
 
   /**
-   * turnTo moves the hand.
+   * turnTo points the arrow at the callee with this session id, or hides the arrow if there is none.
    * @param {number} session
    * @param {boolean} smooth
-   * @param {boolean} clockwise as the rotation goes; otherwise the shorter way
+   * @param {boolean} clockwise is true to always turn clockwise, and false to take the shorter way
    */
   function turnTo(session, smooth, clockwise) {
     const to = places.get(session);
@@ -73,7 +73,7 @@ export function ring() {
       else hand.style.display = "none";
     },
     /**
-     * point moves the hand to the callee of the next call.
+     * point turns the arrow to the callee of the next call. rate is the number of calls per second.
      * @param {number} session
      * @param {number} rate
      */

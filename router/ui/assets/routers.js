@@ -1,4 +1,4 @@
-// The routers, as a table.
+// The table of routers, with the state, links and load of each.
 import { count, el, rate, svg } from "./dom.js";
 import { outline } from "./charts.js";
 import { badge } from "./problems.js";
@@ -12,10 +12,10 @@ export function routersTable() {
   /** @type {SeriesView["routers"]} */
   let resources = {};
   /** @type {Map<string, string>} */
-  let sparks = new Map(); // SVG paths by router
+  let sparks = new Map(); // maps each router's name to the SVG path of its sparkline
 
   /**
-   * figure returns a column of numbers. A router that does not answer has none.
+   * figure returns a numeric column. The cell of a router that does not answer is empty.
    * @param {string} title
    * @param {string} label
    * @param {(router: RouterView) => number | undefined} of
@@ -83,7 +83,7 @@ function state(router) {
 }
 
 /**
- * links returns how many of the other routers a router can send calls to. Its title names them.
+ * links returns a cell that shows how many of the other routers this router can send calls to. Its tooltip names them.
  * @param {RouterView} router
  */
 function links(router) {

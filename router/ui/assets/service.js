@@ -1,4 +1,4 @@
-// One WampService: its instances and its lease, its traffic, its calls, its procedures and its incidents.
+// The view of one WampService: its instances, lease, traffic split, call charts, procedures and incidents.
 import { ago, callCells, count, el, patch, plural } from "./dom.js";
 import { charts, followSeries, measures } from "./charts.js";
 import { incidentsOf, latestIncidents } from "./incidents.js";
@@ -8,19 +8,19 @@ import { procedureList } from "./procedures.js";
 import { briefNameOf, keyOf, sharesCalls, store } from "./store.js";
 import { table } from "./table.js";
 
-const mostEntries = 100; // of spec.procedures, whose figures are read for the traffic
+const mostEntries = 100; // the traffic table sums the statistics of at most this many entries of spec.procedures
 
 /** @type {Record<string, Parameters<typeof badge>[0]>} */
 const tones = { active: "good", serving: "good", standby: "idle", drained: "idle", away: "warning", incomplete: "warning", unreachable: "error", ejected: "error" };
 
 /**
- * Share is an entry of spec.traffic, or the instances that match none.
+ * Share is a row of the traffic table: an entry of spec.traffic, or the instances that match no entry.
  * @typedef {object} Share
- * @property {string} instances is empty for those that match no entry
+ * @property {string} instances is the entry's field instances, or empty in the row of the remaining instances
  * @property {number} percent is the declared share
  * @property {number} members
  * @property {CallFigures | undefined} figures
- * @property {number} measured is its part of all calls
+ * @property {number} measured is the fraction of all calls that these instances received
  */
 
 /**
@@ -164,7 +164,7 @@ function trafficTable() {
 }
 
 /**
- * sharesOf adds up the figures of the service's procedures by entry of traffic.
+ * sharesOf returns the rows of the traffic table. It sums the call statistics of the service's procedures per entry of spec.traffic.
  * @param {ServiceDetail} detail
  * @returns {Share[]}
  */

@@ -6,22 +6,22 @@ export const keyOf = (p) => `${p.realm}\n${p.match}\n${p.uri}`;
 export const store = {
   /** @type {ClusterView | null} */
   cluster: null,
-  /** @type {ServiceView[] | null} null until they are known */
+  /** @type {ServiceView[] | null} null until the server has sent the services */
   services: null,
   /** @type {HistoryView | null} */
   history: null,
-  /** @type {Map<string, ProcedureView>} by keyOf */
+  /** @type {Map<string, ProcedureView>} maps keyOf(procedure) to the procedure */
   procedures: new Map(),
   loaded: false,
-  /** @type {Record<string, {calls: number, errors: number} | undefined>} counters by name */
+  /** @type {Record<string, {calls: number, errors: number} | undefined>} each router's calls and errors per second, by name */
   replicas: {},
-  /** @type {Record<number, Turns | undefined>} by registration */
+  /** @type {Record<number, Turns | undefined>} maps a registration id to the state of its round-robin rotation */
   rotations: {},
-  /** @type {Message["window"]} the undeclared procedures that were last read for this page */
+  /** @type {Message["window"]} the last query for undeclared procedures that the server answered, with the number of matches */
   window: undefined,
-  /** @type {Map<string, ProcedureFigures>} calls of declared procedures by keyOf: a second, over the last seconds */
+  /** @type {Map<string, ProcedureFigures>} maps keyOf(procedure) to the recent call statistics of a declared procedure */
   figures: new Map(),
-  /** @type {JournalEvent[]} the newest last */
+  /** @type {JournalEvent[]} recent changes of callees and routers, oldest first */
   events: [],
   live: false,
 };
@@ -35,7 +35,8 @@ let wanted = { procedures: [] };
 let listener = () => {};
 
 /**
- * connect calls changed with what a message has changed.
+ * connect opens the server's event stream, and reopens it after a failure. It applies each message to the store, and then
+ * calls changed with the parts of the store that have changed.
  * @param {(changed: Changed) => void} changed
  */
 export function connect(changed) {
@@ -113,7 +114,7 @@ function take(m) {
     changed.events = [];
     for (const e of m.events) {
       const at = store.events.findLastIndex((known) => known.id === e.id);
-      if (at >= 0) store.events[at] = e; // sent again after a reconnect
+      if (at >= 0) store.events[at] = e; // the server resends events after a reconnect
       else store.events.push(e);
       changed.events.push(e);
     }
@@ -123,7 +124,7 @@ function take(m) {
 }
 
 /**
- * watch reports what is on the screen: the server asks the routers for nothing else.
+ * watch tells the server which data the current view displays. The server polls the routers only for that data.
  * @param {Wanted} [next]
  */
 export function watch(next = { procedures: [] }) {
@@ -131,7 +132,7 @@ export function watch(next = { procedures: [] }) {
   report();
 }
 
-// Reports are sent one after another: on two connections, an earlier one could arrive last and replace the current one.
+// Requests to /watch are chained. Sent in parallel, an older request could arrive last and override the newer one.
 let reported = Promise.resolve();
 
 function report() {
@@ -156,12 +157,12 @@ async function sendReport(body) {
   try {
     await fetch("watch", { method: "POST", body });
   } catch {
-    screen = ""; // the stream reconnects, and this is sent again
+    screen = ""; // send the request again when the event stream has reconnected
   }
 }
 
 /**
- * ask requests something that is not in the stream. Errors are the server's text.
+ * ask fetches JSON from the server. For an HTTP error, it throws an Error with the response's text, and the status as code.
  * @param {string} path
  * @param {object} query
  */
@@ -175,7 +176,7 @@ export async function ask(path, query) {
 export const sharesCalls = (invoke) => invoke === "roundrobin" || invoke === "random";
 
 /**
- * hasOneRotation reports whether all calls go through the callees in one order. With traffic, each group has its own.
+ * hasOneRotation reports whether all callees of p share one round-robin rotation. With spec.traffic, each group has its own.
  * @param {ProcedureView} p
  */
 export const hasOneRotation = (p) => p.invoke === "roundrobin" && !p.rule && p.callees.length > 0 && !p.callees.some((c) => c.traffic);
@@ -196,7 +197,7 @@ export function nextOf(p) {
 }
 
 /**
- * activeOf returns the index of the callee that gets all calls, or -1 when they are shared.
+ * activeOf returns the index of the callee that gets all calls, or -1 if no callee is active.
  * @param {ProcedureView} p
  */
 export function activeOf(p) {
@@ -204,19 +205,19 @@ export function activeOf(p) {
 }
 
 /**
- * nameOf returns the instance of a callee, else its authid and address. Anonymous authids are random and left out.
+ * nameOf returns a callee's instance name, or else its authid and address. Anonymous authids are random, so they are left out.
  * @param {Callee} c
  */
 export function nameOf(c) {
   return c.instance || [c.authid?.startsWith("anonymous-") ? "" : c.authid, c.address].filter(Boolean).join("@") || `session ${c.session}`;
 }
 
-// briefNameOf is nameOf without the address, if the callee has a name of its own.
+// briefNameOf is like nameOf, but omits the address if the callee has an authid that is not anonymous.
 /** @type {(c: Callee) => string} */
 export const briefNameOf = (c) => c.instance || (!c.authid?.startsWith("anonymous-") && c.authid) || nameOf(c);
 
-// stale reports whether the lists are from the past: the server or all routers are out of reach.
+// stale reports whether the displayed data is outdated, because the server or all routers are unreachable.
 export const stale = () => !!store.cluster && (!store.live || (store.cluster.loaded && !store.cluster.routers.some((r) => r.heard)));
 
-/** connecting reports whether a router's first answer is awaited, and nothing is known to be wrong. */
+/** connecting reports whether the server is still waiting for some router's first answer, and knows of no problem. */
 export const connecting = () => !store.cluster?.problems.length && !!store.cluster?.routers.some((r) => r.state === "connecting");

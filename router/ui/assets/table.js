@@ -2,21 +2,21 @@
 import { count, el, patch, setText } from "./dom.js";
 
 const mostRows = 500;
-const fewRows = 5; // so many need no filter
+const fewRows = 5; // a table with at most this many rows shows no filter
 const names = new Intl.Collator("en", { numeric: true });
 
 /**
- * table returns a section with a heading, a filter and a table. Rows keep the order that they come in until the reader
- * chooses a column.
+ * table returns a section with a heading, a filter and a table. Rows keep the order in which show receives them, until the user
+ * sorts by a column.
  * @template Row
  * @param {object} options
  * @param {string} options.title
  * @param {string} options.class
  * @param {Column<Row>[]} options.columns
  * @param {(row: Row) => string} options.key identifies a row
- * @param {(row: Row) => string} [options.text] is what the filter searches; without it there is no filter
+ * @param {(row: Row) => string} [options.text] returns the text that the filter searches; without it there is no filter
  * @param {(row: Row) => string | undefined} [options.rowClass]
- * @param {number} [options.folded] is how many rows are shown until the reader asks for more
+ * @param {number} [options.folded] is how many rows are shown until the user asks for more
  */
 export function table({ title, class: kind, columns, key, text, rowClass, folded = mostRows }) {
   /** @type {Row[]} */
@@ -39,7 +39,7 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
   const node = el("section", { class: `${kind}-section` }, el("div", { class: "heading" }, el("h2", null, title, " ", size), filter), frame, footer);
 
   /**
-   * sortBy goes from a column's own order to the reverse, and then back to the order of the rows.
+   * sortBy handles a click on a column's header. Repeated clicks cycle through sorted, reversed and unsorted.
    * @param {Column<Row>} column
    */
   function sortBy(column) {
@@ -114,7 +114,7 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
     node,
     /**
      * @param {Row[]} next
-     * @param {number} [all] is the number of rows that exist, if only some are known
+     * @param {number} [all] is the total number of rows, if next contains only some of them
      */
     show(next, all = next.length) {
       rows = next;

@@ -16,8 +16,8 @@
   const lunr = Reflect.get(globalThis, 'lunr');
 
   // The weights of inexact matches: a term with the same stem as the search word, and a term that only begins with it.
-  const OTHER_FORM = 0.8;
-  const LONGER_WORD = 0.3;
+  const SAME_STEM_WEIGHT = 0.8;
+  const PREFIX_WEIGHT = 0.3;
   // The weights of a match in a page's title and in a heading. Matches in the text score the logarithm of their number.
   const IN_TITLE = 10;
   const IN_HEADING = 4;
@@ -34,7 +34,7 @@
   const pageOf = (location) => location.split('#')[0];
 
   /** Removes hyphens and spaces, so that "log-in", "log in" and "login" are equal. @param {string} word */
-  const joined = (word) => word.replace(/[- ]/g, '');
+  const withoutSeparators = (word) => word.replace(/[- ]/g, '');
 
   /** @param {string} word */
   const stem = (word) => String(lunr.stemmer(new lunr.Token(word)));
@@ -43,14 +43,14 @@
   const similarity = (term, word) => {
     if (term[0] !== word[0]) return 0;
     if (term === word || term === `${word}s` || `${term}s` === word) return 1;
-    if (stem(term) === stem(word)) return OTHER_FORM;
-    return term.startsWith(word) ? LONGER_WORD : 0;
+    if (stem(term) === stem(word)) return SAME_STEM_WEIGHT;
+    return term.startsWith(word) ? PREFIX_WEIGHT : 0;
   };
 
   /** Returns the sections that contain word, with their scores. @param {Index} index @param {string} word */
   const searchWord = (index, word) => {
     /** @param {string} term */
-    const weight = (term) => similarity(joined(term), joined(word));
+    const weight = (term) => similarity(withoutSeparators(term), withoutSeparators(word));
     /** @param {Result} result */
     const frequency = (result) => Object.entries(result.matchData.metadata)
       .reduce((sum, [term, fields]) => sum + weight(term) * (fields.text?.position.length ?? 0), 0);

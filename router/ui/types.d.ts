@@ -135,7 +135,7 @@ interface EntryFigures extends CallFigures {
   instances: string;
 }
 
-interface Turns {
+interface RotationView {
   last: number;
   count: number;
   rate: number;
@@ -170,7 +170,7 @@ interface Message {
   all?: boolean;
   procedures?: ProcedureView[];
   window?: ProcedureWindow & { matching: number };
-  activity?: { replicas: Record<string, { calls: number; errors: number }>; rotations?: Record<number, Turns> };
+  activity?: { replicas: Record<string, { calls: number; errors: number }>; rotations?: Record<number, RotationView> };
   events?: JournalEvent[];
   figures?: ProcedureFigures[];
 }

@@ -35,11 +35,11 @@ const shortcuts = { 1: "#/", 2: "#/procedures", 3: "#/realm", 4: "#/events", 5: 
 let view;
 let kind = "services"; // the current view's key in views
 /** @type {string | undefined} */
-let opened; // the URL fragment of the current view
+let currentHash; // the URL fragment of the current view
 
-function open() {
-  if (location.hash === opened) return;
-  opened = location.hash;
+function openView() {
+  if (location.hash === currentHash) return;
+  currentHash = location.hash;
   const [path] = location.hash.replace(/^#\/?/, "").split("?");
   const parts = path.split("/").map(decodeURIComponent);
   kind = Object.hasOwn(views, parts[0]) ? parts[0] : "services";
@@ -51,18 +51,18 @@ function open() {
     if (a.getAttribute("data-view") === views[kind].tab) a.setAttribute("aria-current", "page");
     else a.removeAttribute("aria-current");
   }
-  title();
+  updateTitle();
   watch(view.wanted?.());
   scrollTo(0, 0);
 }
 
-function title() {
+function updateTitle() {
   const shown = store.cluster?.name ?? "wamp";
   setText(name, shown);
   document.title = `${views[kind].title} – ${shown}`;
 }
 
-function summary() {
+function updateStatusPill() {
   const c = store.cluster;
   let tone = "wait", text = "connecting…";
   if (!store.live && c) text = "not live: reconnecting…";
@@ -81,8 +81,8 @@ function summary() {
 
 connect((changed) => {
   if (changed.cluster || changed.live) {
-    summary();
-    title();
+    updateStatusPill();
+    updateTitle();
   }
   for (const e of changed.events ?? []) {
     if (e.kind === "takeover" && Date.now() - e.at < 2000) announce.replaceChildren(...sentence(e, true));
@@ -91,7 +91,7 @@ connect((changed) => {
   if (view?.wanted && (changed.set || changed.procedures || changed.services)) watch(view.wanted());
 });
 
-addEventListener("hashchange", open);
+addEventListener("hashchange", openView);
 document.querySelector(".skip")?.addEventListener("click", (e) => {
   e.preventDefault(); // following the link would change the URL fragment, and thus the view
   main.focus();
@@ -103,7 +103,7 @@ addEventListener("keydown", (e) => {
   else if (e.key === "/") {
     if (kind === "services" || kind === "procedure") {
       location.hash = "#/procedures";
-      open();
+      openView();
     }
     const search = document.querySelector("input[type=search]:not([hidden])");
     if (search instanceof HTMLElement) search.focus();
@@ -112,5 +112,5 @@ addEventListener("keydown", (e) => {
   else return;
   e.preventDefault();
 });
-open();
-summary();
+openView();
+updateStatusPill();

@@ -2,10 +2,10 @@
 import { ago, count, duration, el, patch, setText } from "./dom.js";
 import { subjectAddress } from "./addresses.js";
 import { badge } from "./problems.js";
-import { ask } from "./store.js";
+import { fetchJSON } from "./store.js";
 import { table } from "./table.js";
 
-const every = 2000;
+const pollInterval = 2000;
 
 /** @type {Record<string, string | undefined>} */
 const causes = {
@@ -44,11 +44,11 @@ export function callsView([kind]) {
 
   async function read() {
     try {
-      if (!document.hidden) show(await ask("calls", { slow: String(slow) }));
+      if (!document.hidden) show(await fetchJSON("calls", { slow: String(slow) }));
     } catch (thrown) {
       setText(remark, /** @type {Error} */ (thrown).message);
     }
-    if (!closed) timer = setTimeout(read, every);
+    if (!closed) timer = setTimeout(read, pollInterval);
   }
 
   /** @param {EndedCalls} got */
@@ -79,8 +79,8 @@ function groupsTable(title) {
     key: (/** @type {CallGroup} */ group) => [group.cause, group.realm, group.uri, group.error, group.role].join("\n"),
     text: (group) => [group.uri, group.realm, group.error, causeOf(group), ...group.latest.flatMap((call) => [call.caller, call.instance, call.traceId])].join(" "),
     columns: [
-      { title: "Procedure", class: "called", order: (group) => group.uri ?? "", cell: called },
-      { title: "Cause", class: "cause", order: causeOf, cell: (group) => [badge(toneOf(group), causeOf(group)), el("small", null, group.error)] },
+      { title: "Procedure", class: "called", order: (group) => group.uri ?? "", cell: procedureCell },
+      { title: "Cause", class: "cause", order: causeOf, cell: (group) => [badge(severityOf(group), causeOf(group)), el("small", null, group.error)] },
       { title: "Calls", label: "calls", singular: "call", class: "number", order: (group) => group.count, cell: (group) => count(group.count) },
       { title: "Last", label: "ago", class: "number", order: (group) => Date.parse(group.last), cell: (group) => ago(Date.parse(group.last)) },
       { title: "Caller", label: "called", class: "party", cell: ({ latest: [call] }) => call?.caller },
@@ -92,17 +92,17 @@ function groupsTable(title) {
 }
 
 /** @param {CallGroup} group */
-function called(group) {
+function procedureCell(group) {
   const uri = group.declared ? el("a", { class: "uri", href: subjectAddress(group.declared) }, group.uri) : el("span", { class: "uri" }, group.uri);
   const trace = group.latest[0]?.traceId;
   return [uri, el("small", null, `realm ${group.realm}`, trace && ` · trace ${trace}`), group.hint && el("small", { class: "hint" }, group.hint)];
 }
 
 /**
- * toneOf returns the severity for a group's badge. Failures that any client can cause are only warnings.
+ * severityOf returns the severity for a group's badge. Failures that any client can cause are only warnings.
  * @param {CallGroup} group
  */
-function toneOf({ failed, cause }) {
+function severityOf({ failed, cause }) {
   if (!failed) return "idle";
   return cause === "Denied" || cause === "UnknownURI" ? "warning" : "error";
 }

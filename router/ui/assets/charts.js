@@ -1,6 +1,6 @@
 // Charts of the calls in the last 15 minutes. The routers store the series, so the charts are complete as soon as the page opens.
 import { duration, el, rate, setText, svg } from "./dom.js";
-import { ask } from "./store.js";
+import { fetchJSON } from "./store.js";
 
 const width = 360;
 const height = 60;
@@ -27,9 +27,9 @@ export const measures = {
 /**
  * followSeries polls the time series of a subject while the page is visible. It returns a function that stops the polling.
  * @param {Subject} subject is empty for the whole cluster
- * @param {(series: SeriesView) => void} take
+ * @param {(series: SeriesView) => void} onSeries
  */
-export function followSeries(subject, take) {
+export function followSeries(subject, onSeries) {
   let timer = 0;
   let stopped = false;
   let answered = false;
@@ -37,10 +37,10 @@ export function followSeries(subject, take) {
   async function read() {
     if (!document.hidden) {
       /** @type {SeriesView | null} */
-      const series = await ask("series", subject).catch(() => null); // ignore errors: the page's header shows a lost connection
+      const series = await fetchJSON("series", subject).catch(() => null); // ignore errors: the page's header shows a lost connection
       if (stopped) return;
       answered ||= !!series?.points.length;
-      if (series?.points.length) take(series);
+      if (series?.points.length) onSeries(series);
     }
     timer = setTimeout(read, answered ? readEvery : readEvery / 5);
   }
@@ -125,7 +125,7 @@ function chart(measure) {
   const line = svg("path", { class: "line" });
   const marks = svg("g");
   const cursor = svg("line", { class: "cursor", y2: height, visibility: "hidden" });
-  const plot = svg("svg", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img", onpointermove: point, onpointerleave: summarize }, area, line, marks, cursor);
+  const plot = svg("svg", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img", onpointermove: showHoveredSample, onpointerleave: summarize }, area, line, marks, cursor);
   const node = el("figure", { class: `chart ${measure.class}` },
     el("figcaption", null, el("span", null, measure.title), value, remark), plot,
     el("div", { class: "axis", "aria-hidden": "true" }, start, el("span", null, "now")));
@@ -142,7 +142,7 @@ function chart(measure) {
   }
 
   /** @param {PointerEvent} event */
-  function point(event) {
+  function showHoveredSample(event) {
     const box = plot.getBoundingClientRect();
     const x = ((event.clientX - box.left) / box.width) * width;
     const sample = samples.find((other) => other.x >= x) ?? samples.at(-1);
@@ -165,26 +165,26 @@ function chart(measure) {
       /** @param {number} at */
       const xOf = (at) => Math.min(width, width * (1 - (end - at) / series.length));
       samples = series.points.map((one) => ({ at: one.at, x: xOf(one.at), value: measure.of(one, series.step) }));
-      const path = outline([{ x: xOf(samples[0].at - series.step), value: samples[0].value }, ...samples], height);
+      const path = linePath([{ x: xOf(samples[0].at - series.step), value: samples[0].value }, ...samples], height);
       line.setAttribute("d", path);
       area.setAttribute("d", `${path} V${height} H${xOf(samples[0].at - series.step)} z`);
-      const places = failures.map((incident) => xOf(Date.parse(incident.began) / 1000)).filter((x) => x >= 0);
-      marks.replaceChildren(...places.map((x) => svg("line", { class: "mark", x1: x, x2: x, y2: height })));
+      const markPositions = failures.map((incident) => xOf(Date.parse(incident.began) / 1000)).filter((x) => x >= 0);
+      marks.replaceChildren(...markPositions.map((x) => svg("line", { class: "mark", x1: x, x2: x, y2: height })));
       summarize();
     },
   };
 }
 
 /**
- * outline returns the SVG path through samples.
+ * linePath returns the SVG path through samples.
  * @param {{x: number, value: number}[]} samples
- * @param {number} room is the height of the drawing, in SVG units
+ * @param {number} plotHeight is the height of the drawing, in SVG units
  * @param {number} [top] is the value at the top edge; by default the largest sample
  */
-export function outline(samples, room, top = Math.max(...samples.map((sample) => sample.value))) {
+export function linePath(samples, plotHeight, top = Math.max(...samples.map((sample) => sample.value))) {
   const margin = 2;
   return samples.map(({ x, value }, i) => {
-    const y = room - margin / 2 - (top ? ((room - 2 * margin) * value) / top : 0);
+    const y = plotHeight - margin / 2 - (top ? ((plotHeight - 2 * margin) * value) / top : 0);
     return `${i ? "L" : "M"}${x.toFixed(1)} ${y.toFixed(1)}`;
   }).join("");
 }

@@ -118,9 +118,9 @@ export function callCells(f) {
   ];
 }
 
-const clocks = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3 });
+const clockFormat = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3 });
 /** @param {number} at */
-export const clock = (at) => clocks.format(at);
+export const clock = (at) => clockFormat.format(at);
 
 /**
  * ago formats the time that has passed since at: 12s, 5m, 3h, 8d.
@@ -134,4 +134,4 @@ export function ago(at) {
   return Math.floor(s / 86400) + "d";
 }
 
-export const still = matchMedia("(prefers-reduced-motion: reduce)");
+export const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");

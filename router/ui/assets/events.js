@@ -29,11 +29,11 @@ const causes = {
 /**
  * sentence returns a sentence that describes e, as DOM nodes and strings.
  * @param {JournalEvent} e
- * @param {boolean} [of] adds a link to the procedure, for use outside of that procedure's view
+ * @param {boolean} [withProcedure] adds a link to the procedure, for use outside of that procedure's view
  * @returns {(Node | string)[]}
  */
-export function sentence(e, of) {
-  const where = of && e.procedure ? [" ", link(e.procedure)] : [];
+export function sentence(e, withProcedure) {
+  const where = withProcedure && e.procedure ? [" ", link(e.procedure)] : [];
   const strong = (/** @type {string} */ text) => el("strong", null, text);
   const distinct = e.from && e.callee && briefNameOf(e.from) !== briefNameOf(e.callee);
   const name = (/** @type {Callee | undefined} */ callee) => (callee ? (distinct ? briefNameOf : nameOf)(callee) : "");

@@ -4,7 +4,7 @@ import { subjectAddress, subjectKey } from "./addresses.js";
 import { store } from "./store.js";
 
 const recentFor = 60 * 60 * 1000; // how long a failure is listed above newer routine incidents, in ms
-const fewEvents = 8; // the latest failure starts expanded if it has at most this many events, which fit on the screen
+const maxExpandedEvents = 8; // the latest failure starts expanded if it has at most this many events, which fit on the screen
 const linkedSubjects = 5;
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
 const calendar = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
@@ -35,9 +35,9 @@ export function incidentsOf(subject) {
 
 /**
  * latestIncidents returns a section with the newest incidents. Recent failures come first, so routine incidents never displace them.
- * @param {number} most
+ * @param {number} limit
  */
-export function latestIncidents(most) {
+export function latestIncidents(limit) {
   const list = el("div", { class: "incidents" });
   const more = el("a", { href: "#/events" });
   const node = el("section", { class: "latest" }, el("div", { class: "heading" }, el("h2", null, "Incidents"), more), list);
@@ -46,10 +46,10 @@ export function latestIncidents(most) {
     /** @param {Incident[]} incidents */
     show(incidents) {
       const failures = incidents.filter(isRecentFailure);
-      const chosen = [...failures, ...incidents.filter((incident) => !failures.includes(incident))].slice(0, most);
-      const roomy = innerWidth >= 1000;
-      const entries = chosen.map((incident) => entry(incident, roomy && incident === failures[0] && incident.events.length <= fewEvents));
-      patch(list, entries.length ? entries : [nothing()]);
+      const chosen = [...failures, ...incidents.filter((incident) => !failures.includes(incident))].slice(0, limit);
+      const isWide = innerWidth >= 1000;
+      const entries = chosen.map((incident) => entry(incident, isWide && incident === failures[0] && incident.events.length <= maxExpandedEvents));
+      patch(list, entries.length ? entries : [emptyMessage()]);
       setText(more, incidents.length > chosen.length ? `All ${count(store.history?.incidents.length ?? 0)} →` : "");
       node.classList.toggle("eventful", failures.length > 0);
     },
@@ -62,8 +62,8 @@ export function eventsView() {
   const onlyFailures = el("input", { type: "checkbox", onchange: draw });
   const total = el("span", { class: "quiet", role: "status" });
   const list = el("div", { class: "incidents" });
-  const reach = el("p", { class: "quiet footer" });
-  const node = el("div", { class: "history" }, el("div", { class: "tools" }, search, el("label", null, onlyFailures, " only failures"), total), list, reach);
+  const coverageNote = el("p", { class: "quiet footer" });
+  const node = el("div", { class: "history" }, el("div", { class: "tools" }, search, el("label", null, onlyFailures, " only failures"), total), list, coverageNote);
 
   function draw() {
     const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
@@ -72,11 +72,11 @@ export function eventsView() {
       const text = [incident.summary, ...incident.events.map((event) => event.text)].join("\n").toLowerCase();
       return (!onlyFailures.checked || incident.severity === "failure") && words.every((word) => text.includes(word));
     });
-    const none = all.length ? el("p", { class: "quiet" }, "No incident matches.") : nothing();
+    const none = all.length ? el("p", { class: "quiet" }, "No incident matches.") : emptyMessage();
     patch(list, found.length ? found.map((incident) => entry(incident, false)) : [none]);
     setText(total, (found.length < all.length ? `${count(found.length)} of ` : "") + plural(all.length, "incident"));
     const since = store.history?.since;
-    setText(reach, since && all.length ? `The routers have recorded since ${time(since)}. They record routers, manifests, services and declared procedures.` : "");
+    setText(coverageNote, since && all.length ? `The routers have recorded since ${time(since)}. They record routers, manifests, services and declared procedures.` : "");
   }
 
   return {
@@ -87,7 +87,7 @@ export function eventsView() {
   };
 }
 
-function nothing() {
+function emptyMessage() {
   const since = store.history?.since;
   return el("p", { class: "quiet" }, since ? `Nothing has happened since ${time(since)}.` : "No router has reported a history.");
 }

@@ -27,12 +27,12 @@ const rank = { error: 0, warning: 1, risk: 2, notice: 3, none: 4 };
 export function overview() {
   /** @type {Map<string, CallFigures>} */
   let figures = new Map(); // maps each row's subjectKey to its call statistics
-  let counted = false;
+  let hasFigures = false;
   /** @type {Row[]} */
   let rows = [];
 
   /** @param {Row} row */
-  const figuresOf = (row) => figures.get(row.key) ?? (counted ? { calls: 0, errors: 0 } : undefined);
+  const figuresOf = (row) => figures.get(row.key) ?? (hasFigures ? { calls: 0, errors: 0 } : undefined);
   /** @param {Row} row */
   const errorShare = (row) => (figuresOf(row)?.errors ?? 0) / (figuresOf(row)?.calls || 1);
 
@@ -67,12 +67,12 @@ export function overview() {
     routers.node);
 
   const stopSeries = followSeries({}, (series) => {
-    counted = true;
+    hasFigures = true;
     const seconds = series.recentSeconds;
     figures = new Map(series.recent.map((recent) => [subjectKey(recent), { calls: recent.calls / seconds, errors: (recent.errors ?? 0) / seconds, p99: recent.p99 ?? 0 }]));
     services.show(rows);
     graphs.show(series, incidentsOf());
-    routers.takeSeries(series);
+    routers.setSeries(series);
     routers.show();
   });
 
@@ -87,7 +87,7 @@ export function overview() {
 
   function drawVerdict() {
     const cluster = store.cluster;
-    patch(verdict, cluster && !stale() ? [judge(cluster, rows)] : []);
+    patch(verdict, cluster && !stale() ? [healthHeadline(cluster, rows)] : []);
   }
 
   return {
@@ -184,11 +184,11 @@ function allServed(rows) {
 }
 
 /**
- * judge returns the headline that summarizes the cluster's current health.
+ * healthHeadline returns the headline that summarizes the cluster's current health.
  * @param {ClusterView} cluster
  * @param {Row[]} rows
  */
-function judge(cluster, rows) {
+function healthHeadline(cluster, rows) {
   const ready = cluster.routers.filter((router) => router.state === "ready").length;
   const routers = `${ready} of ${plural(cluster.replicas, "router")} ${ready === 1 ? "is" : "are"} ready.`;
   const failing = rows.filter((row) => row.severity === "error");

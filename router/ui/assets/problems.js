@@ -4,7 +4,7 @@ import { procedureAddress, serviceAddress } from "./addresses.js";
 
 const shownProblems = 3;
 const signs = { error: "✕", warning: "▲", risk: "◆", notice: "◇", good: "●", idle: "○" };
-let unfolded = false; // true if the user has expanded the list of further problems
+let expanded = false; // true if the user has expanded the list of further problems
 // copied is the command that was copied last, with the text of its button. A redrawn command must equal its node in the DOM,
 // or patch would replace that node and lose the text selection.
 let copied = { line: "", button: "" };
@@ -32,7 +32,7 @@ export function cards(problems, linked) {
   const folded = groups.slice(shownProblems).flat();
   const { severity } = folded[0];
   const summary = el("summary", null, plural(folded.length, severity === "risk" || severity === "notice" ? `more ${severity}` : "more problem"));
-  const details = el("details", { open: unfolded, ontoggle: () => { unfolded = details.open; } }, summary, further);
+  const details = el("details", { open: expanded, ontoggle: () => { expanded = details.open; } }, summary, further);
   return [...all, details];
 }
 

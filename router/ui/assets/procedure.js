@@ -4,18 +4,18 @@ import { serviceAddress } from "./addresses.js";
 import { charts, followSeries, measures } from "./charts.js";
 import { incidentsOf, latestIncidents } from "./incidents.js";
 import { list, sentence } from "./events.js";
-import { ask, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store, turnsOf } from "./store.js";
+import { briefNameOf, fetchJSON, hasOneRotation, keyOf, nameOf, nextOf, rotationOf, store } from "./store.js";
 import { cards } from "./problems.js";
 import { ring } from "./ring.js";
 
 const ringSize = 16; // with more callees, the ring is hidden and only the table is shown
 const tableSize = 200;
-const farewell = 5000; // how long a callee stays visible after it has left, in ms
+const departedVisibleFor = 5000; // how long a callee stays visible after it has left, in ms
 
 const figureLabels = ["calls/s", "errors", "p99", "waiting"];
 
 /** @type {Record<string, string | undefined>} */
-const words = { active: "▶ active", away: "reconnecting" };
+const stateLabels = { active: "▶ active", away: "reconnecting" };
 
 /** @type {Record<string, string | undefined>} */
 const rules = {
@@ -65,17 +65,17 @@ export function procedureView([realm, match, uri]) {
   /** @type {ProcedureView} */
   let p = { realm, match, uri, callees: [] };
   /** @type {Map<number, Principal>} maps each callee's session id to its authid and role */
-  const who = new Map();
+  const principals = new Map();
   /** @type {JournalEvent[]} */
-  let past = [];
+  let pastEvents = [];
   /** @type {CalleeView[]} */
   let gone = [];
   /** @type {HTMLElement[]} the State cell of each callee, in the order of p.callees */
-  let calls = [];
+  let stateCells = [];
   /** @type {Map<number, HTMLElement[]>} maps each callee's session id to the cells with its call statistics */
-  const counted = new Map();
-  let asked = "";
-  let quiet = 0;
+  const figureCells = new Map();
+  let fetchedSessions = "";
+  let bannerTimer = 0;
 
   const visible = () => [...p.callees, ...gone].sort((a, b) => a.stamp - b.stamp);
 
@@ -85,7 +85,7 @@ export function procedureView([realm, match, uri]) {
    */
   const concerns = (problem) => (problem.procedure ? keyOf(problem.procedure) === key : !!p.service && problem.service === p.service);
 
-  const divided = () => p.invoke === "roundrobin" && p.callees.length > 0 && !p.rule && !hasOneRotation(p);
+  const hasTrafficSplit = () => p.invoke === "roundrobin" && p.callees.length > 0 && !p.rule && !hasOneRotation(p);
 
   function show() {
     p = store.procedures.get(key) ?? { realm, match, uri, callees: [] };
@@ -95,10 +95,10 @@ export function procedureView([realm, match, uri]) {
     incidents.node.hidden = !p.declared;
     if (p.declared && !p.service) stopSeries ??= followSeries({ realm, match, uri }, (series) => graphs.show(series, incidentsOf(p)));
     const read = store.loaded && (known || store.cluster?.undeclared === undefined || store.window?.uri === uri);
-    const text = !read ? "" : !known ? "No callee has registered this procedure, and it is not declared." : (rules[p.rule ?? ""] ?? (divided() ? rules.traffic : rules[p.invoke ?? ""]) ?? "");
+    const text = !read ? "" : !known ? "No callee has registered this procedure, and it is not declared." : (rules[p.rule ?? ""] ?? (hasTrafficSplit() ? rules.traffic : rules[p.invoke ?? ""]) ?? "");
     setText(explained, !p.callees.length && known ? text + " No callee has registered it yet." : text);
     draw();
-    details();
+    fetchDetails();
   }
 
   function draw() {
@@ -107,16 +107,16 @@ export function procedureView([realm, match, uri]) {
     circle.node.toggleAttribute("hidden", !fitsRing);
     /** @param {CalleeView} c */
     const state = (c) => (gone.includes(c) ? "gone" : c.role === "serving" ? "turn" : c.role);
-    if (fitsRing) circle.show(all.map((c) => ({ ...c, name: briefNameOf({ ...who.get(c.session), ...c }), place: p.callees.indexOf(c) + 1, state: state(c) })), p.rule || divided() ? "random" : p.invoke);
-    calls = [];
-    counted.clear();
+    if (fitsRing) circle.show(all.map((c) => ({ ...c, name: briefNameOf({ ...principals.get(c.session), ...c }), place: p.callees.indexOf(c) + 1, state: state(c) })), p.rule || hasTrafficSplit() ? "random" : p.invoke);
+    stateCells = [];
+    figureCells.clear();
     for (const head of figureHeads) head.hidden = !p.declared;
     const head = all.slice(0, tableSize);
     rows.replaceChildren(...head.map((c) => {
-      const s = state(c), cell = el("td", { class: "calls" }, word(s));
-      if (s !== "gone") calls[p.callees.indexOf(c)] = cell;
-      const known = { ...who.get(c.session), ...c }, mine = p.declared ? figureLabels.map((label) => el("td", { class: "number", "data-label": label })) : [];
-      if (s !== "gone") counted.set(c.session, mine);
+      const s = state(c), cell = el("td", { class: "calls" }, stateLabel(s));
+      if (s !== "gone") stateCells[p.callees.indexOf(c)] = cell;
+      const known = { ...principals.get(c.session), ...c }, mine = p.declared ? figureLabels.map((label) => el("td", { class: "number", "data-label": label })) : [];
+      if (s !== "gone") figureCells.set(c.session, mine);
       const facts = [c.instance && nameOf({ ...known, instance: "" }), known.authrole, `session ${c.session}`, `for ${ago(c.stamp / 1000)}`].filter(Boolean);
       const name = el("td", { class: "who" }, el("strong", null, nameOf(known)), el("small", null, facts.join(" · ")));
       return el("tr", { class: s }, el("td", { class: "number" }, s === "gone" ? "✕" : String(p.callees.indexOf(c) + 1)), name, cell, ...mine, el("td", { class: "where" }, c.replica));
@@ -124,41 +124,41 @@ export function procedureView([realm, match, uri]) {
     table.hidden = !all.length;
     setText(more, all.length > tableSize ? `and ${plural(all.length - tableSize, "more callee")}` : p.declared ? "" : "Errors and latency are counted only for procedures that have a WampProcedure.");
     next = -2;
-    turn();
+    drawActivity();
   }
 
   /** @param {string} state */
-  function word(state) {
-    if (state !== "turn") return words[state] ?? state;
+  function stateLabel(state) {
+    if (state !== "turn") return stateLabels[state] ?? state;
     return p.invoke === "roundrobin" && !p.rule ? "in turn" : "any";
   }
 
-  // turn updates the call statistics, and marks the callee of the next call in the ring and the table.
+  // drawActivity updates the call statistics, and marks the callee of the next call in the ring and the table.
   // next is the index of the marked callee: -1 for none, and -2 after a redraw.
   let next = -2;
-  function turn() {
+  function drawActivity() {
     const now = nextOf(p);
-    const turns = now >= 0 ? turnsOf(p) : undefined;
+    const rotation = now >= 0 ? rotationOf(p) : undefined;
     const all = store.figures.get(key), [callsNow, errors, p99] = callCells(all);
-    const fast = turns ? rate(turns.rate) : callsNow;
-    figures.hidden = !fast && !all;
-    setText(speed, fast);
-    setText(count, [fast ? " calls/s" : "", errors ? errors + " errors" : "", p99 ? "p99 " + p99 : "", all && !all.loadUnknown ? `${all.running} running, ${all.waiting} waiting` : "", turns ? `rotation owned by ${turns.owner}` : ""].filter(Boolean).join(" · "));
+    const rateText = rotation ? rate(rotation.rate) : callsNow;
+    figures.hidden = !rateText && !all;
+    setText(speed, rateText);
+    setText(count, [rateText ? " calls/s" : "", errors ? errors + " errors" : "", p99 ? "p99 " + p99 : "", all && !all.loadUnknown ? `${all.running} running, ${all.waiting} waiting` : "", rotation ? `rotation owned by ${rotation.owner}` : ""].filter(Boolean).join(" · "));
     for (const c of all?.callees ?? []) {
       const texts = callCells(c);
-      for (const [i, cell] of (counted.get(c.session) ?? []).entries()) setText(cell, texts[i]);
+      for (const [i, cell] of (figureCells.get(c.session) ?? []).entries()) setText(cell, texts[i]);
     }
     showTraffic(all?.traffic ?? []);
     if (now === next) return;
-    if (calls[next]) {
-      setText(calls[next], "in turn");
-      calls[next].parentElement?.classList.remove("next");
+    if (stateCells[next]) {
+      setText(stateCells[next], "in turn");
+      stateCells[next].parentElement?.classList.remove("next");
     }
-    if (calls[now]) {
-      setText(calls[now], "→ next");
-      calls[now].parentElement?.classList.add("next");
+    if (stateCells[now]) {
+      setText(stateCells[now], "→ next");
+      stateCells[now].parentElement?.classList.add("next");
     }
-    if (turns) circle.point(p.callees[now].session, turns.rate);
+    if (rotation) circle.point(p.callees[now].session, rotation.rate);
     next = now;
   }
 
@@ -177,41 +177,41 @@ export function procedureView([realm, match, uri]) {
     }));
   }
 
-  // details fetches the callees' principals and the procedure's earlier events, if the callees have changed since the last fetch.
-  async function details() {
+  // fetchDetails fetches the callees' principals and the procedure's earlier events, if the callees have changed since the last fetch.
+  async function fetchDetails() {
     const now = p.callees.map((c) => c.session).join();
-    if (!store.loaded || now === asked) return;
-    asked = now;
+    if (!store.loaded || now === fetchedSessions) return;
+    fetchedSessions = now;
     try {
       /** @type {ProcedureDetails} */
-      const got = await ask("procedure", { realm, match, uri });
-      for (const [i, c] of (got.callees.callees ?? []).entries()) who.set(c.session, got.callees.sessions?.[i] ?? {});
-      const known = new Set(past.map((e) => e.id));
-      past = [...past, ...got.events.filter((e) => !known.has(e.id))].sort((a, b) => b.id - a.id).slice(0, 50);
-      events.replaceChildren(list(past));
+      const got = await fetchJSON("procedure", { realm, match, uri });
+      for (const [i, c] of (got.callees.callees ?? []).entries()) principals.set(c.session, got.callees.sessions?.[i] ?? {});
+      const known = new Set(pastEvents.map((e) => e.id));
+      pastEvents = [...pastEvents, ...got.events.filter((e) => !known.has(e.id))].sort((a, b) => b.id - a.id).slice(0, 50);
+      events.replaceChildren(list(pastEvents));
       draw();
     } catch {
-      asked = ""; // retry at the next change
+      fetchedSessions = ""; // retry at the next change
     }
   }
 
   /** @param {JournalEvent[]} all */
-  function happened(all) {
+  function addEvents(all) {
     const mine = all.filter((e) => e.procedure && keyOf(e.procedure) === key);
     if (!mine.length) return;
     for (const e of mine) {
-      const at = past.findIndex((known) => known.id === e.id);
-      if (at >= 0) past[at] = e;
-      else past.unshift(e);
-      if (e.kind === "takeover" && Date.now() - e.at < farewell) {
+      const at = pastEvents.findIndex((known) => known.id === e.id);
+      if (at >= 0) pastEvents[at] = e;
+      else pastEvents.unshift(e);
+      if (e.kind === "takeover" && Date.now() - e.at < departedVisibleFor) {
         banner.replaceChildren("⇄ ", ...sentence(e));
         banner.hidden = false;
-        clearTimeout(quiet);
-        quiet = setTimeout(() => (banner.hidden = true), 2 * farewell);
+        clearTimeout(bannerTimer);
+        bannerTimer = setTimeout(() => (banner.hidden = true), 2 * departedVisibleFor);
       }
     }
-    past.splice(50);
-    events.replaceChildren(list(past));
+    pastEvents.splice(50);
+    events.replaceChildren(list(pastEvents));
   }
 
   return {
@@ -226,20 +226,20 @@ export function procedureView([realm, match, uri]) {
           setTimeout(() => {
             gone = gone.filter((c) => !left.includes(c));
             draw();
-          }, farewell);
+          }, departedVisibleFor);
         }
       }
       if (changed.cluster || changed.procedures?.has(key)) {
         patch(problems, cards([...(store.cluster?.problems ?? []), ...(store.cluster?.notices ?? [])].filter(concerns)));
       }
       if (changed.history || changed.cluster || changed.procedures?.has(key)) incidents.show(incidentsOf(p));
-      if (changed.events) happened(changed.events);
-      if (changed.activity) turn();
+      if (changed.events) addEvents(changed.events);
+      if (changed.activity) drawActivity();
     },
     wanted: () => ({ procedures: [p], callees: true, window: p.declared ? undefined : selection }),
     close() {
       stopSeries?.();
-      clearTimeout(quiet);
+      clearTimeout(bannerTimer);
     },
   };
 }

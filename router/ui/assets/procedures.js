@@ -1,16 +1,16 @@
 // The list of procedures. It uses virtual scrolling: only the rows in or near the viewport are in the DOM.
 import { callCells, count, el, plural, rate, setText } from "./dom.js";
 import { procedureAddress } from "./addresses.js";
-import { activeOf, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, store, turnsOf, watch } from "./store.js";
+import { activeOf, briefNameOf, hasOneRotation, keyOf, nameOf, nextOf, rotationOf, store, watch } from "./store.js";
 
 const shownCallees = 6;
-const chipRoom = 44; // characters that fit into the column of callees
+const chipColumnWidth = 44; // characters that fit into the column of callees
 const chipFrame = 5; // the width of the border and symbol around a callee's name, in characters
 const longestName = 14;
-const spare = 4; // extra rows that are rendered above and below the viewport
+const overscanRows = 4; // extra rows that are rendered above and below the viewport
 
 const pageSize = 500; // how many undeclared procedures are fetched at a time
-const mostUndeclared = 10000;
+const maxUndeclared = 10000;
 
 const rerankEvery = 2000; // the minimum time between two sorts, in ms, so that a row stays put long enough to be clicked
 
@@ -54,10 +54,10 @@ export function procedureList(service, wantedByView) {
   const problems = el("input", { type: "checkbox", onchange: refilter });
   const total = el("span", { class: "quiet", role: "status" });
   const space = el("div", { class: "space" });
-  const box = el("div", { class: "rows", role: "listbox", tabindex: "0", "aria-label": "Procedures", onkeydown: key }, space);
+  const box = el("div", { class: "rows", role: "listbox", tabindex: "0", "aria-label": "Procedures", onkeydown: onKeyDown }, space);
   const uncounted = el("p", { class: "quiet uncounted" }, "n/a: errors and latency are counted only for procedures that have a WampProcedure.");
   const empty = el("div", { class: "empty" });
-  const beyond = el("p", { class: "quiet" });
+  const limitNote = el("p", { class: "quiet" });
   /** @type {(ranking: string, text: string | undefined) => HTMLElement} */
   const rankButton = (ranking, text) => el("button", { type: "button", "data-ranking": ranking, onclick: () => rankBy(ranking) }, text);
   const orders = el("div", { class: "orders", role: "group", "aria-label": "Order" },
@@ -66,7 +66,7 @@ export function procedureList(service, wantedByView) {
     el("span", null, rankButton("", "Procedure")), ["Policy", "Callees in their order", ""].map((t) => el("span", null, t)),
     Object.entries(rankings).map(([ranking, { column }]) => el("span", null, rankButton(ranking, column))));
   const node = el("div", { class: "procedures" },
-    el("div", { class: "tools" }, search, orders, realm, el("label", null, problems, " needs attention"), total), head, box, beyond, uncounted, empty);
+    el("div", { class: "tools" }, search, orders, realm, el("label", null, problems, " needs attention"), total), head, box, limitNote, uncounted, empty);
   search.value = chosen.text;
   problems.checked = chosen.problems;
 
@@ -74,15 +74,15 @@ export function procedureList(service, wantedByView) {
   let all = [];
   /** @type {ProcedureView[]} */
   let found = [];
-  let late = 0;
-  let counted = store.cluster?.undeclared; // the number of undeclared procedures at the last update
+  let watchTimer = 0;
+  let lastUndeclared = store.cluster?.undeclared; // the number of undeclared procedures at the last update
   let limit = pageSize; // how many undeclared procedures to request
   let unread = 0; // how many undeclared procedures match the filter but were not fetched
   let rankedAt = 0; // when the list was last sorted by new call statistics
   /** @type {Map<string, ReturnType<typeof row>>} maps keyOf(procedure) to its row, for the rendered rows */
   const rows = new Map();
-  const place = new ResizeObserver(() => draw());
-  place.observe(box);
+  const resizeObserver = new ResizeObserver(() => draw());
+  resizeObserver.observe(box);
   addEventListener("scroll", draw, { passive: true });
 
   function collect() {
@@ -127,8 +127,8 @@ export function procedureList(service, wantedByView) {
     const existing = Math.max(countAll(), matching);
     const text = matching === existing ? plural(existing, "procedure") : `${count(matching)} of ${plural(existing, "procedure")}`;
     setText(total, known ? text : "");
-    setText(beyond, unread && limit >= mostUndeclared ? `Search to find the other ${count(unread)}.` : "");
-    empty.replaceChildren(...(found.length || !known ? [] : nothing(existing, service)));
+    setText(limitNote, unread && limit >= maxUndeclared ? `Search to find the other ${count(unread)}.` : "");
+    empty.replaceChildren(...(found.length || !known ? [] : emptyMessage(existing, service)));
     draw();
   }
 
@@ -157,9 +157,9 @@ export function procedureList(service, wantedByView) {
     const h = height();
     space.style.height = found.length * h + "px";
     const top = -box.getBoundingClientRect().top;
-    const first = Math.max(0, Math.floor(top / h) - spare), last = Math.min(found.length, Math.ceil((top + innerHeight) / h) + spare);
+    const first = Math.max(0, Math.floor(top / h) - overscanRows), last = Math.min(found.length, Math.ceil((top + innerHeight) / h) + overscanRows);
     const readUpToLimit = store.window?.limit === limit;
-    if (unread && readUpToLimit && last > found.length - pageSize / 5) limit = Math.min(limit + pageSize, mostUndeclared);
+    if (unread && readUpToLimit && last > found.length - pageSize / 5) limit = Math.min(limit + pageSize, maxUndeclared);
     /** @type {Set<string>} */
     const now = new Set();
     for (let i = first; i < last; i++) {
@@ -186,17 +186,17 @@ export function procedureList(service, wantedByView) {
       }
     }
     box.setAttribute("aria-activedescendant", found.length ? "row" + chosen.at : "");
-    dispatch();
+    scheduleWatch();
   }
 
-  // dispatch tells the server which procedures are visible. It is debounced, so that scrolling causes few requests.
-  function dispatch() {
-    clearTimeout(late);
-    late = setTimeout(() => node.isConnected && watch((wantedByView ?? view.wanted)()), 120);
+  // scheduleWatch tells the server which procedures are visible. It is debounced, so that scrolling causes few requests.
+  function scheduleWatch() {
+    clearTimeout(watchTimer);
+    watchTimer = setTimeout(() => node.isConnected && watch((wantedByView ?? view.wanted)()), 120);
   }
 
   /** @param {KeyboardEvent} e */
-  function key(e) {
+  function onKeyDown(e) {
     const step = steps[e.key];
     if (e.key === "Enter" && found[chosen.at]) location.hash = procedureAddress(found[chosen.at]);
     if (!step) return;
@@ -219,8 +219,8 @@ export function procedureList(service, wantedByView) {
   const view = {
     node,
     update(changed) {
-      const recounted = changed.cluster && !service && store.cluster?.undeclared !== counted;
-      counted = store.cluster?.undeclared;
+      const recounted = changed.cluster && !service && store.cluster?.undeclared !== lastUndeclared;
+      lastUndeclared = store.cluster?.undeclared;
       if (changed.set || recounted || (changed.procedures && chosen.problems)) {
         refilter();
       } else if (changed.procedures) {
@@ -233,13 +233,13 @@ export function procedureList(service, wantedByView) {
         rankedAt = Date.now();
         filter();
       }
-      if (changed.activity) for (const r of rows.values()) r.turn();
+      if (changed.activity) for (const r of rows.values()) r.drawActivity();
     },
     wanted: () => ({ procedures: [...rows.values()].flatMap((r) => r.p ?? []), service, ranked: !!chosen.ranking, window: undeclared() }),
     close() {
       removeEventListener("scroll", draw);
-      place.disconnect();
-      clearTimeout(late);
+      resizeObserver.disconnect();
+      clearTimeout(watchTimer);
     },
   };
   return view;
@@ -251,10 +251,10 @@ const chipStates = { active: " active", drained: " drained", unreachable: " fail
 // row creates a row of the list, with methods that display a procedure in it.
 function row() {
   const uri = el("span", { class: "uri" }), policy = el("span", { class: "policy" }), callees = el("span", { class: "callees" });
-  const said = el("span", { class: "note" });
+  const noteCell = el("span", { class: "note" });
   const figures = ["speed", "errors", "p99", "waiting"].map((kind) => el("span", { class: kind }));
   const r = {
-    node: el("a", { class: "row", role: "option", tabindex: "-1" }, uri, policy, callees, said, el("span", { class: "figures" }, figures)),
+    node: el("a", { class: "row", role: "option", tabindex: "-1" }, uri, policy, callees, noteCell, el("span", { class: "figures" }, figures)),
     /** @type {ProcedureView | null} */
     p: null,
     /** @type {HTMLElement[]} the label of each displayed callee, at the callee's index in p.callees */
@@ -271,7 +271,7 @@ function row() {
       const active = activeOf(p);
       const turns = hasOneRotation(p) ? " turn" : "";
       r.chips = [];
-      const shown = fitting(p.callees, active);
+      const shown = fittingCallees(p.callees, active);
       for (const i of shown) {
         const c = p.callees[i];
         const state = chipStates[c.role] ?? turns;
@@ -280,9 +280,9 @@ function row() {
       const more = p.callees.length - shown.length;
       callees.replaceChildren(...shown.map((i) => r.chips[i]), more > 0 ? el("span", { class: "more" }, "+" + count(more)) : "");
       r.next = -1;
-      r.turn();
+      r.drawActivity();
     },
-    turn() {
+    drawActivity() {
       if (!r.p) return;
       const next = nextOf(r.p);
       if (next !== r.next) {
@@ -290,15 +290,15 @@ function row() {
         r.chips[next]?.classList.add("next");
         r.next = next;
       }
-      const turns = turnsOf(r.p);
+      const turns = rotationOf(r.p);
       const cells = callCells(store.figures.get(keyOf(r.p)));
       if (next >= 0 && turns) cells[0] = rate(turns.rate); // the rotation's rate is more recent than store.figures
       if (!r.p.declared) cells[1] = "n/a";
       for (const [i, cell] of figures.entries()) setText(cell, cells[i]);
       figures[1].classList.toggle("bad", !/^(0%|n\/a)?$/.test(cells[1]));
-      setText(said, r.p.scaledToZero ? "scaled to zero" : note(r.p));
-      said.classList.toggle("quiet", Boolean(r.p.scaledToZero));
-      said.classList.toggle("warning", r.p.severity === "warning" && r.p.callees.length > 0);
+      setText(noteCell, r.p.scaledToZero ? "scaled to zero" : note(r.p));
+      noteCell.classList.toggle("quiet", Boolean(r.p.scaledToZero));
+      noteCell.classList.toggle("warning", r.p.severity === "warning" && r.p.callees.length > 0);
     },
   };
   return r;
@@ -315,16 +315,16 @@ function chipName(c, callees) {
 }
 
 /**
- * fitting returns the indexes of the callees whose labels fit into a row. The active callee is always included.
+ * fittingCallees returns the indexes of the callees whose labels fit into a row. The active callee is always included.
  * @param {Callee[]} callees
  * @param {number} active
  */
-function fitting(callees, active) {
+function fittingCallees(callees, active) {
   const shown = [];
   let used = 0;
   for (const [i, c] of callees.slice(0, shownCallees).entries()) {
     used += chipName(c, callees.length).length + chipFrame;
-    if (used > chipRoom && i >= 2) break;
+    if (used > chipColumnWidth && i >= 2) break;
     shown.push(i);
   }
   if (active >= shown.length) shown[shown.length - 1] = active;
@@ -342,7 +342,7 @@ function note(p) {
  * @param {number} all
  * @param {string} service
  */
-function nothing(all, service) {
+function emptyMessage(all, service) {
   if (all) return [el("p", null, "No procedure fits.")];
   if (service) return [el("p", { class: "quiet" }, "No instance has registered a procedure.")];
   return [

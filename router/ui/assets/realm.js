@@ -1,10 +1,10 @@
 // The view of a realm's sessions and topics. It polls the server every few seconds while it is visible.
 import { ago, count, el, setText } from "./dom.js";
-import { ask } from "./store.js";
+import { fetchJSON } from "./store.js";
 import { table } from "./table.js";
 
-const every = 2000;
-let last = ""; // the realm that was chosen last
+const pollInterval = 2000;
+let lastRealm = ""; // the realm that was chosen last
 
 /**
  * @param {string[]} path
@@ -13,45 +13,45 @@ let last = ""; // the realm that was chosen last
 export function realmView([named]) {
   const select = el("select", { "aria-label": "Realm", onchange: () => { location.hash = "#/realm/" + encodeURIComponent(select.value); } });
   const search = el("input", { type: "search", placeholder: "Search principal, instance, address or topic", "aria-label": "Search sessions and topics", autocomplete: "off", spellcheck: "false", oninput: () => read() });
-  const trouble = el("p", { class: "quiet", role: "status" });
+  const statusLine = el("p", { class: "quiet", role: "status" });
   const sessions = sessionsTable();
   const topics = topicsTable();
-  const both = el("div", { hidden: true }, sessions.node, topics.node);
-  const node = el("div", { class: "realm" }, el("div", { class: "tools" }, select, search), trouble, both);
-  let realm = named || last;
+  const tables = el("div", { hidden: true }, sessions.node, topics.node);
+  const node = el("div", { class: "realm" }, el("div", { class: "tools" }, select, search), statusLine, tables);
+  let realm = named || lastRealm;
   let timer = 0;
-  let turn = 0;
+  let latestRequest = 0;
 
   async function read() {
     clearTimeout(timer);
-    const mine = ++turn;
+    const request = ++latestRequest;
     try {
-      if (!document.hidden) await refresh(mine);
+      if (!document.hidden) await refresh(request);
     } catch (thrown) {
-      if (mine !== turn) return;
+      if (request !== latestRequest) return;
       const error = /** @type {Error & {code?: number}} */ (thrown);
-      both.hidden = true;
-      setText(trouble, error.code === 404 && !select.options.length ? "The routers are of a version that does not report sessions and topics." : error.message);
+      tables.hidden = true;
+      setText(statusLine, error.code === 404 && !select.options.length ? "The routers are of a version that does not report sessions and topics." : error.message);
     }
-    if (mine === turn) timer = setTimeout(read, every);
+    if (request === latestRequest) timer = setTimeout(read, pollInterval);
   }
 
-  /** @param {number} mine */
-  async function refresh(mine) {
+  /** @param {number} request */
+  async function refresh(request) {
     /** @type {{realms: string[]}} */
-    const { realms } = await ask("realms", {});
-    if (mine !== turn) return;
+    const { realms } = await fetchJSON("realms", {});
+    if (request !== latestRequest) return;
     if (realms.join("\n") !== [...select.options].map((o) => o.value).join("\n")) {
       select.replaceChildren(...realms.map((r) => el("option", { value: r }, r)));
     }
     if (!realm) realm = realms[0] ?? "";
-    select.value = last = realm;
-    if (!realm) return setText(trouble, "No realm is served.");
+    select.value = lastRealm = realm;
+    if (!realm) return setText(statusLine, "No realm is served.");
     /** @type {Realm} */
-    const got = await ask("realm", { realm, match: search.value.trim() });
-    if (mine !== turn) return;
-    both.hidden = false;
-    setText(trouble, "");
+    const got = await fetchJSON("realm", { realm, match: search.value.trim() });
+    if (request !== latestRequest) return;
+    tables.hidden = false;
+    setText(statusLine, "");
     sessions.show(got.sessions ?? [], got.sessionCount);
     topics.show(got.topics ?? [], got.topicCount);
   }
@@ -61,7 +61,7 @@ export function realmView([named]) {
     node,
     update() {},
     close() {
-      turn++;
+      latestRequest++;
       clearTimeout(timer);
     },
   };

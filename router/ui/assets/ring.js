@@ -1,34 +1,34 @@
 // Draws the callees of a procedure in a circle, in order. An arrow, like a clock's hand, points to the callee of the next call.
-import { setText, still, svg } from "./dom.js";
+import { reducedMotion, setText, svg } from "./dom.js";
 
 const size = 400, middle = size / 2;
-const swing = 6; // the call rate per second up to which the arrow is animated; above it, the arrow jumps
+const maxAnimatedRate = 6; // the call rate per second up to which the arrow is animated; above it, the arrow jumps
 
 export function ring() {
   const nodes = svg("g"), track = svg("circle", { class: "track", cx: middle, cy: middle });
   const arrow = svg("path");
   const hand = svg("g", { class: "hand" }, arrow);
-  const words = svg("text", { class: "center", x: middle, y: middle + 5 });
-  const node = svg("svg", { class: "ring", viewBox: `0 0 ${size} ${size}`, role: "img" }, track, hand, svg("circle", { class: "hub", cx: middle, cy: middle, r: 44 }), words, nodes);
+  const centerLabel = svg("text", { class: "center", x: middle, y: middle + 5 });
+  const node = svg("svg", { class: "ring", viewBox: `0 0 ${size} ${size}`, role: "img" }, track, hand, svg("circle", { class: "hub", cx: middle, cy: middle, r: 44 }), centerLabel, nodes);
   /** @type {Map<number, {angle: number, node: Element}>} maps each callee's session id to its angle in degrees and its node */
-  let places = new Map();
+  let positions = new Map();
   let angle = 0;
   /** @type {Element | null} */
   let pointed = null;
 
   /**
-   * turnTo points the arrow at the callee with this session id, or hides the arrow if there is none.
+   * pointAt points the arrow at the callee with this session id, or hides the arrow if there is none.
    * @param {number} session
    * @param {boolean} smooth
    * @param {boolean} clockwise is true to always turn clockwise, and false to take the shorter way
    */
-  function turnTo(session, smooth, clockwise) {
-    const to = places.get(session);
+  function pointAt(session, smooth, clockwise) {
+    const to = positions.get(session);
     hand.style.display = to ? "" : "none";
     if (!to) return;
     const way = (((to.angle - angle) % 360) + 360) % 360;
     angle += clockwise || way <= 180 ? way : way - 360;
-    hand.style.transition = smooth && !still.matches ? "" : "none";
+    hand.style.transition = smooth && !reducedMotion.matches ? "" : "none";
     hand.style.transform = `rotate(${angle}deg)`;
     if (pointed !== to.node) {
       pointed?.classList.remove("next");
@@ -52,24 +52,24 @@ export function ring() {
       node.setAttribute("viewBox", `0 ${edge} ${size} ${Math.max(radius + 6, n > 1 && n !== 3 ? radius + r + 4 : r + 4) + middle - edge}`);
       const reach = radius - r - 4;
       arrow.setAttribute("d", `M${middle - 5} ${middle} L${middle - 3} ${middle - reach + 12} h-6 L${middle} ${middle - reach} L${middle + 9} ${middle - reach + 12} h-6 L${middle + 5} ${middle} z`);
-      places = new Map();
+      positions = new Map();
       nodes.replaceChildren(...callees.map((c, i) => {
         const at = (i / n) * 360, rad = ((at - 90) * Math.PI) / 180;
         const mark = c.state === "gone" ? "✕" : c.state === "active" ? "▶" : String(c.place);
         const g = svg("g", { class: "callee " + c.state, transform: `translate(${middle + radius * Math.cos(rad)} ${middle + radius * Math.sin(rad)})` },
           svg("title", null, `${c.name} at ${c.replica}, session ${c.session}: ${c.state}`),
           svg("circle", { r }),
-          !small ? [svg("text", { y: -15, class: "where" }, mark), svg("text", { y: 4, class: "mark" }, short(c.name, 9))] : svg("text", { y: 0, class: "mark" }, mark),
-          svg("text", { y: small ? 14 : 21, class: "where" }, small ? short(c.name, 7) : "at " + short(c.replica, 8)));
-        places.set(c.session, { angle: at, node: g });
+          !small ? [svg("text", { y: -15, class: "where" }, mark), svg("text", { y: 4, class: "mark" }, truncateStart(c.name, 9))] : svg("text", { y: 0, class: "mark" }, mark),
+          svg("text", { y: small ? 14 : 21, class: "where" }, small ? truncateStart(c.name, 7) : "at " + truncateStart(c.replica, 8)));
+        positions.set(c.session, { angle: at, node: g });
         return g;
       }));
       pointed = null;
       const active = callees.find((c) => c.state === "active");
-      setText(words, active ? "calls" : invoke === "random" ? "any" : "next");
+      setText(centerLabel, active ? "calls" : invoke === "random" ? "any" : "next");
       node.classList.toggle("alone", n === 1);
       node.setAttribute("aria-label", `${n} callees` + (active ? `; all calls go to ${active.name}` : ""));
-      if (active) turnTo(active.session, true, false);
+      if (active) pointAt(active.session, true, false);
       else hand.style.display = "none";
     },
     /**
@@ -78,10 +78,10 @@ export function ring() {
      * @param {number} rate
      */
     point(session, rate) {
-      turnTo(session, rate <= swing, true);
+      pointAt(session, rate <= maxAnimatedRate, true);
     },
   };
 }
 
 /** @type {(text: string, most: number) => string} */
-const short = (text, most) => (text.length > most ? "…" + text.slice(1 - most) : text);
+const truncateStart = (text, maxLength) => (text.length > maxLength ? "…" + text.slice(1 - maxLength) : text);

@@ -1,6 +1,6 @@
 // The table of routers, with the state, links and load of each.
 import { count, el, rate, svg } from "./dom.js";
-import { outline } from "./charts.js";
+import { linePath } from "./charts.js";
 import { badge } from "./problems.js";
 import { store } from "./store.js";
 import { table } from "./table.js";
@@ -15,14 +15,14 @@ export function routersTable() {
   let sparks = new Map(); // maps each router's name to the SVG path of its sparkline
 
   /**
-   * figure returns a numeric column. The cell of a router that does not answer is empty.
+   * numberColumn returns a numeric column. The cell of a router that does not answer is empty.
    * @param {string} title
    * @param {string} label
    * @param {(router: RouterView) => number | undefined} of
    * @param {(value: number) => string} format
    * @returns {Column<RouterView>}
    */
-  function figure(title, label, of, format) {
+  function numberColumn(title, label, of, format) {
     return {
       title,
       label,
@@ -45,12 +45,12 @@ export function routersTable() {
       { title: "State", order: (router) => router.state, cell: state },
       { title: "Version", class: "version", order: (router) => router.version ?? "", cell: (router) => router.version },
       { title: "Links", label: "links", class: "number", cell: links },
-      { ...figure("Sessions", "sessions", (router) => router.sessions, count), singular: "session" },
-      { ...figure("Registrations", "registrations", (router) => router.callees, count), singular: "registration" },
-      figure("Memory", "memory", (router) => resources[router.name]?.memoryBytes, (bytes) => `${count(Math.round(bytes / 2 ** 20))} MiB`),
-      figure("CPU", "CPU", (router) => resources[router.name]?.cpu, (processors) => `${rate(100 * processors)}%`),
-      figure("Calls/s", "calls/s", (router) => store.replicas[router.name]?.calls, rate),
-      figure("Errors/s", "errors/s", (router) => store.replicas[router.name]?.errors, rate),
+      { ...numberColumn("Sessions", "sessions", (router) => router.sessions, count), singular: "session" },
+      { ...numberColumn("Registrations", "registrations", (router) => router.callees, count), singular: "registration" },
+      numberColumn("Memory", "memory", (router) => resources[router.name]?.memoryBytes, (bytes) => `${count(Math.round(bytes / 2 ** 20))} MiB`),
+      numberColumn("CPU", "CPU", (router) => resources[router.name]?.cpu, (processors) => `${rate(100 * processors)}%`),
+      numberColumn("Calls/s", "calls/s", (router) => store.replicas[router.name]?.calls, rate),
+      numberColumn("Errors/s", "errors/s", (router) => store.replicas[router.name]?.errors, rate),
       {
         title: "Calls, 15 min",
         class: "wide",
@@ -63,12 +63,12 @@ export function routersTable() {
     node: routers.node,
     show: () => routers.show(store.cluster?.routers ?? []),
     /** @param {SeriesView} series */
-    takeSeries(series) {
+    setSeries(series) {
       resources = series.routers;
       const top = Math.max(1, ...Object.values(resources).flatMap((router) => (router.points ?? []).map((point) => point.calls)));
       sparks = new Map(Object.entries(resources).map(([name, { latest, points = [] }]) => {
         const samples = points.map((point) => ({ x: spark.width * (1 - (latest - point.at) / series.length), value: point.calls }));
-        return [name, outline(samples, spark.height, top)];
+        return [name, linePath(samples, spark.height, top)];
       }));
     },
   };
@@ -76,8 +76,8 @@ export function routersTable() {
 
 /** @param {RouterView} router */
 function state(router) {
-  const passing = ["draining", "starting", "connecting"].includes(router.state);
-  const node = badge(router.state === "ready" ? "good" : passing ? "idle" : "error", router.state);
+  const transient = ["draining", "starting", "connecting"].includes(router.state);
+  const node = badge(router.state === "ready" ? "good" : transient ? "idle" : "error", router.state);
   node.title = router.why ?? "";
   return node;
 }

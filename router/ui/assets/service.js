@@ -8,10 +8,10 @@ import { procedureList } from "./procedures.js";
 import { briefNameOf, keyOf, sharesCalls, store } from "./store.js";
 import { table } from "./table.js";
 
-const mostEntries = 100; // the traffic table sums the statistics of at most this many entries of spec.procedures
+const maxEntries = 100; // the traffic table sums the statistics of at most this many entries of spec.procedures
 
 /** @type {Record<string, Parameters<typeof badge>[0]>} */
-const tones = { active: "good", serving: "good", standby: "idle", drained: "idle", away: "warning", incomplete: "warning", unreachable: "error", ejected: "error" };
+const roleSeverities = { active: "good", serving: "good", standby: "idle", drained: "idle", away: "warning", incomplete: "warning", unreachable: "error", ejected: "error" };
 
 /**
  * Share is a row of the traffic table: an entry of spec.traffic, or the instances that match no entry.
@@ -49,7 +49,7 @@ export function serviceView([id]) {
   /** @returns {Wanted} */
   function wanted() {
     const detail = find()?.detail;
-    const entries = detail?.traffic ? detail.entries.slice(0, mostEntries) : [];
+    const entries = detail?.traffic ? detail.entries.slice(0, maxEntries) : [];
     const list = procedures.wanted();
     const counted = new Set(entries.map(keyOf));
     return {
@@ -127,7 +127,7 @@ function instancesTable() {
     rowClass: (instance) => instance.role,
     columns: [
       { title: "Instance", order: briefNameOf, cell: (instance) => [briefNameOf(instance), el("small", null, principalOf(instance))] },
-      { title: "Role", order: (instance) => instance.role, cell: (instance) => badge(tones[instance.role] ?? "idle", instance.role) },
+      { title: "Role", order: (instance) => instance.role, cell: (instance) => badge(roleSeverities[instance.role] ?? "idle", instance.role) },
       { title: "Router", class: "where", order: (instance) => instance.replica, cell: (instance) => instance.replica },
       {
         title: "Procedures",

@@ -15,7 +15,7 @@ export const store = {
   loaded: false,
   /** @type {Record<string, {calls: number, errors: number} | undefined>} each router's calls and errors per second, by name */
   replicas: {},
-  /** @type {Record<number, Turns | undefined>} maps a registration id to the state of its round-robin rotation */
+  /** @type {Record<number, RotationView | undefined>} maps a registration id to the state of its round-robin rotation */
   rotations: {},
   /** @type {Message["window"]} the last query for undeclared procedures that the server answered, with the number of matches */
   window: undefined,
@@ -28,7 +28,7 @@ export const store = {
 
 const keptEvents = 1000;
 let page = "";
-let screen = "";
+let lastReport = "";
 /** @type {Wanted} */
 let wanted = { procedures: [] };
 /** @type {(changed: Changed) => void} */
@@ -42,7 +42,7 @@ let listener = () => {};
 export function connect(changed) {
   listener = changed;
   const source = new EventSource("events");
-  source.onmessage = (m) => take(JSON.parse(m.data));
+  source.onmessage = (m) => applyMessage(JSON.parse(m.data));
   source.onerror = () => {
     store.live = false;
     Object.assign(store, { replicas: {}, rotations: {}, figures: new Map() });
@@ -55,7 +55,7 @@ export function connect(changed) {
 }
 
 /** @param {Message} m */
-function take(m) {
+function applyMessage(m) {
   /** @type {Changed} */
   const changed = {};
   if (!store.live) {
@@ -63,7 +63,7 @@ function take(m) {
   }
   if (m.page) {
     page = m.page;
-    screen = "";
+    lastReport = "";
     report();
   }
   if (m.cluster) {
@@ -147,8 +147,8 @@ function report() {
     ranked: wanted.ranked,
     window: wanted.window,
   });
-  if (!page || next === screen) return;
-  screen = next;
+  if (!page || next === lastReport) return;
+  lastReport = next;
   reported = reported.then(() => sendReport(next));
 }
 
@@ -157,16 +157,16 @@ async function sendReport(body) {
   try {
     await fetch("watch", { method: "POST", body });
   } catch {
-    screen = ""; // send the request again when the event stream has reconnected
+    lastReport = ""; // send the request again when the event stream has reconnected
   }
 }
 
 /**
- * ask fetches JSON from the server. For an HTTP error, it throws an Error with the response's text, and the status as code.
+ * fetchJSON fetches JSON from the server. For an HTTP error, it throws an Error with the response's text, and the status as code.
  * @param {string} path
  * @param {object} query
  */
-export async function ask(path, query) {
+export async function fetchJSON(path, query) {
   const answer = await fetch(`${path}?${new URLSearchParams(Object.entries(query))}`);
   if (!answer.ok) throw Object.assign(new Error((await answer.text()).trim()), { code: answer.status });
   return answer.json();
@@ -182,17 +182,17 @@ export const sharesCalls = (invoke) => invoke === "roundrobin" || invoke === "ra
 export const hasOneRotation = (p) => p.invoke === "roundrobin" && !p.rule && p.callees.length > 0 && !p.callees.some((c) => c.traffic);
 
 /** @param {ProcedureView} p */
-export const turnsOf = (p) => store.rotations[p.registration ?? 0];
+export const rotationOf = (p) => store.rotations[p.registration ?? 0];
 
 /**
  * nextOf returns the index of the callee that gets the next turn of a rotation, or -1 when that is not known.
  * @param {ProcedureView} p
  */
 export function nextOf(p) {
-  const turns = turnsOf(p);
-  if (!turns || !hasOneRotation(p)) return -1;
+  const rotation = rotationOf(p);
+  if (!rotation || !hasOneRotation(p)) return -1;
   const getsCalls = (/** @type {CalleeView} */ c) => c.role === "serving" || (c.role === "ejected" && c.ejectionIgnored);
-  const at = p.callees.findIndex((c) => getsCalls(c) && c.stamp > turns.last);
+  const at = p.callees.findIndex((c) => getsCalls(c) && c.stamp > rotation.last);
   return at < 0 ? p.callees.findIndex(getsCalls) : at;
 }
 

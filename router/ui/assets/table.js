@@ -1,9 +1,9 @@
 // A table that sorts and filters. Cells are replaced only when they differ, so a link keeps the focus.
 import { count, el, patch, setText } from "./dom.js";
 
-const mostRows = 500;
-const fewRows = 5; // a table with at most this many rows shows no filter
-const names = new Intl.Collator("en", { numeric: true });
+const maxRows = 500;
+const maxRowsWithoutFilter = 5; // a table with at most this many rows shows no filter
+const collator = new Intl.Collator("en", { numeric: true });
 
 /**
  * table returns a section with a heading, a filter and a table. Rows keep the order in which show receives them, until the user
@@ -18,7 +18,7 @@ const names = new Intl.Collator("en", { numeric: true });
  * @param {(row: Row) => string | undefined} [options.rowClass]
  * @param {number} [options.folded] is how many rows are shown until the user asks for more
  */
-export function table({ title, class: kind, columns, key, text, rowClass, folded = mostRows }) {
+export function table({ title, class: kind, columns, key, text, rowClass, folded = maxRows }) {
   /** @type {Row[]} */
   let rows = [];
   let total = 0;
@@ -85,19 +85,19 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
       heads[i].ariaSort = column === sortedBy ? direction : null;
     }
     frame.hidden = !found.length;
-    frame.classList.toggle("long", rows.length > fewRows);
-    filter.hidden = !text || (rows.length <= fewRows && !filter.value);
+    frame.classList.toggle("long", rows.length > maxRowsWithoutFilter);
+    filter.hidden = !text || (rows.length <= maxRowsWithoutFilter && !filter.value);
     setText(size, found.length === rows.length ? count(total) : `${count(found.length)} of ${count(total)}`);
-    patch(footer, remainder(found.length, visible.length));
+    patch(footer, footerContent(found.length, visible.length));
   }
 
   /**
    * @param {number} found
    * @param {number} visible
    */
-  function remainder(found, visible) {
-    if (found > visible && limit < mostRows) {
-      return [el("button", { type: "button", class: "link", onclick: unfold }, `Show ${count(Math.min(found, mostRows) - visible)} more`)];
+  function footerContent(found, visible) {
+    if (found > visible && limit < maxRows) {
+      return [el("button", { type: "button", class: "link", onclick: unfold }, `Show ${count(Math.min(found, maxRows) - visible)} more`)];
     }
     if (found > visible || total > rows.length) {
       return [`The first ${count(visible)} are shown. Search for others.`];
@@ -106,7 +106,7 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
   }
 
   function unfold() {
-    limit = mostRows;
+    limit = maxRows;
     draw();
   }
 
@@ -129,5 +129,5 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
  * @param {string | number} b
  */
 function compare(a, b) {
-  return typeof a === "number" && typeof b === "number" ? b - a : names.compare(String(a), String(b));
+  return typeof a === "number" && typeof b === "number" ? b - a : collator.compare(String(a), String(b));
 }

@@ -10,7 +10,7 @@ import (
 
 // logConstructor returns the LogConstructor for the controller of a kind. The logger of a reconcile includes the object's
 // name. The controller's own messages, such as one line for each watched kind, are logged at debug level.
-func logOf(logger logr.Logger, kind string) func(*ctrl.Request) logr.Logger {
+func logConstructor(logger logr.Logger, kind string) func(*ctrl.Request) logr.Logger {
 	logger = logger.WithValues("controller", strings.ToLower(kind))
 	return func(request *ctrl.Request) logr.Logger {
 		if request == nil {

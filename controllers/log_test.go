@@ -14,7 +14,7 @@ import (
 // An operator that starts does not tell people what it watches, and each line about an object names it.
 func TestLogOf(t *testing.T) {
 	var out bytes.Buffer
-	of := logOf(logr.FromSlogHandler(slog.NewTextHandler(&out, nil)), "WampCluster")
+	of := logConstructor(logr.FromSlogHandler(slog.NewTextHandler(&out, nil)), "WampCluster")
 	of(nil).Info("Starting EventSource")
 	if out.Len() > 0 {
 		t.Errorf("said at the start: %s", &out)

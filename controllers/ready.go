@@ -17,7 +17,7 @@ import (
 )
 
 // cachedKinds returns an empty object of each kind that the reconcilers read from the cache.
-func cached() []client.Object {
+func cachedKinds() []client.Object {
 	namespaces := &metav1.PartialObjectMetadata{}
 	namespaces.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Namespace"))
 	return []client.Object{
@@ -31,7 +31,7 @@ func cached() []client.Object {
 // pod, which can then take over without delay.
 func Ready(caches cache.Cache) healthz.Checker {
 	return func(request *http.Request) error {
-		for _, kind := range cached() {
+		for _, kind := range cachedKinds() {
 			informer, err := caches.GetInformer(request.Context(), kind, cache.BlockUntilSynced(false))
 			if err != nil {
 				return fmt.Errorf("watching %T: %w", kind, err)

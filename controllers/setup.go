@@ -159,13 +159,13 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 	if err := mgr.Add(watcher); err != nil {
 		return fmt.Errorf("adding the watcher of routers: %w", err)
 	}
-	watching, err := client.NewWithWatch(mgr.GetConfig(), client.Options{
+	watchClient, err := client.NewWithWatch(mgr.GetConfig(), client.Options{
 		HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(),
 	})
 	if err != nil {
 		return fmt.Errorf("making the client that watches secrets: %w", err)
 	}
-	secretWatcher := secrets.New(watching, mgr.GetLogger().WithName("secrets"))
+	secretWatcher := secrets.New(watchClient, mgr.GetLogger().WithName("secrets"))
 	if err := mgr.Add(secretWatcher); err != nil {
 		return fmt.Errorf("adding the watcher of secrets: %w", err)
 	}
@@ -198,12 +198,12 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 	if err := scaler.Add(mgr, options.Scaler, resolver, watcher); err != nil {
 		return fmt.Errorf("adding the scaler: %w", err)
 	}
-	written, err := conditions.NewWriter(ctx, mgr.GetConfig(), mgr.GetHTTPClient(), mgr.GetScheme(), reporter)
+	eventWriter, err := conditions.NewWriter(ctx, mgr.GetConfig(), mgr.GetHTTPClient(), mgr.GetScheme(), reporter)
 	if err != nil {
 		return fmt.Errorf("making the client that writes events: %w", err)
 	}
 	recorder := &conditions.Recorder{
-		To: written, Scheme: mgr.GetScheme(), Clusters: mgr.GetClient(), Now: time.Now,
+		To: eventWriter, Scheme: mgr.GetScheme(), Clusters: mgr.GetClient(), Now: time.Now,
 	}
 	if err := mgr.Add(recorder); err != nil {
 		return fmt.Errorf("adding the recorder of events: %w", err)
@@ -220,7 +220,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 	}
 	concurrency := func(kind string, n int) controller.Options {
 		return controller.Options{
-			LogConstructor:          logOf(mgr.GetLogger(), kind),
+			LogConstructor:          logConstructor(mgr.GetLogger(), kind),
 			MaxConcurrentReconciles: n,
 			ReconciliationTimeout:   reconcileTimeout,
 			SkipNameValidation:      &options.SkipNameValidation,

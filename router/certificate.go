@@ -20,11 +20,11 @@ type certificate struct {
 	certFile, keyFile string
 	log               *slog.Logger
 
-	mu      sync.Mutex
-	current *tls.Certificate
-	read    []os.FileInfo
-	checked time.Time
-	failed  bool // the newest files are invalid
+	mu          sync.Mutex
+	current     *tls.Certificate
+	loadedFiles []os.FileInfo
+	checked     time.Time
+	failed      bool // the newest files are invalid
 }
 
 func newCertificate(certFile, keyFile string, log *slog.Logger) (*certificate, error) {
@@ -41,7 +41,7 @@ func (c *certificate) load() error {
 	if err != nil {
 		return fmt.Errorf("reading the certificate of the client port: %w", err)
 	}
-	c.current, c.read, c.checked = &pair, read, time.Now()
+	c.current, c.loadedFiles, c.checked = &pair, read, time.Now()
 	return nil
 }
 
@@ -59,7 +59,7 @@ func (c *certificate) refresh() {
 		return
 	}
 	c.checked = time.Now()
-	if slices.EqualFunc(c.files(), c.read, sameVersion) {
+	if slices.EqualFunc(c.files(), c.loadedFiles, sameVersion) {
 		c.failed = false // the loaded files may have been restored after a failed reload
 		return
 	}

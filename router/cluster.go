@@ -73,11 +73,11 @@ type keyReport struct {
 	problem atomic.Pointer[string]
 }
 
-func (k *keyReport) set(trouble string) { k.problem.Store(&trouble) }
+func (k *keyReport) set(problem string) { k.problem.Store(&problem) }
 
 func (k *keyReport) text() string {
-	if said := k.problem.Load(); said != nil {
-		return *said
+	if problem := k.problem.Load(); problem != nil {
+		return *problem
 	}
 	return ""
 }
@@ -118,6 +118,6 @@ func (r *Router) renewDecoys() {
 	defer r.applying.Unlock()
 	if r.applied != nil {
 		declared, _ := realms.DeclarationsOf(r.applied) // apply has validated these documents
-		r.use(r.applied, declared)
+		r.serveDocuments(r.applied, declared)
 	}
 }

@@ -13,20 +13,20 @@ import (
 const (
 	// manyProcedures is the number of procedures at which the GC begins to run more often. So many procedures make the live
 	// heap large, and the default GC setting would let the router's memory grow to twice that size.
-	manyProcedures = 20000
-	manyPercent    = 30
+	manyProcedures    = 20000
+	frequentGCPercent = 30
 	// gcSampleInterval is how often the GC frequency is chosen. It is short, because a burst of registrations takes only
 	// seconds.
-	paceEvery = 200 * time.Millisecond
+	gcSampleInterval = 200 * time.Millisecond
 	// burstDivisor defines a burst: the number of procedures changes by more than 1/burstDivisor between two samples.
-	burstShare = 100
+	burstDivisor = 100
 	// calmSamples is the number of consecutive samples without a large change in the number of procedures that end a burst.
-	calmLooks = 10
+	calmSamples = 10
 )
 
 // gcPacer decides whether the GC runs more often than usual. It should while there are many procedures, except during a
 // burst of registrations: the heap then grows with live data, and frequent collections free little.
-type collectorPace struct {
+type gcPacer struct {
 	procedures int64 // at the last sample
 	many       bool
 	burstLeft  int // samples until the burst is over
@@ -34,12 +34,12 @@ type collectorPace struct {
 
 // frequent records a sample of the number of procedures, and reports whether the GC should run more often. If memoryShort is
 // true, frequent collections continue during a burst of registrations.
-func (p *collectorPace) frequent(procedures int64, memoryShort bool) bool {
+func (p *gcPacer) frequent(procedures int64, memoryShort bool) bool {
 	change := max(procedures-p.procedures, p.procedures-procedures)
 	p.procedures = procedures
 	p.burstLeft = max(0, p.burstLeft-1)
-	if change > procedures/burstShare {
-		p.burstLeft = calmLooks
+	if change > procedures/burstDivisor {
+		p.burstLeft = calmSamples
 	}
 	p.many = procedures >= manyProcedures || p.many && procedures >= manyProcedures/2
 	return p.many && (p.burstLeft == 0 || memoryShort)
@@ -60,49 +60,49 @@ func memoryShort() bool {
 
 // gcSetting tracks the GC percentage, which all routers of a process share. The percentage is lowered while at least one
 // router requests frequent collections.
-var collector struct {
-	mu     sync.Mutex
-	wishes int
-	usual  int // the GC percentage before the first request
+var gcSetting struct {
+	mu       sync.Mutex
+	requests int
+	usual    int // the GC percentage before the first request
 }
 
 // requestFrequentGC adds one router's request for frequent garbage collections, or withdraws it if frequent is false.
-func wishFrequentCollections(wish bool) {
-	collector.mu.Lock()
-	defer collector.mu.Unlock()
-	if wish {
-		collector.wishes++
-		if collector.wishes == 1 {
-			collector.usual = debug.SetGCPercent(manyPercent)
+func requestFrequentGC(frequent bool) {
+	gcSetting.mu.Lock()
+	defer gcSetting.mu.Unlock()
+	if frequent {
+		gcSetting.requests++
+		if gcSetting.requests == 1 {
+			gcSetting.usual = debug.SetGCPercent(frequentGCPercent)
 		}
 		return
 	}
-	collector.wishes--
-	if collector.wishes == 0 {
-		debug.SetGCPercent(collector.usual)
+	gcSetting.requests--
+	if gcSetting.requests == 0 {
+		debug.SetGCPercent(gcSetting.usual)
 	}
 }
 
 // paceGC adapts the GC frequency to the number of procedures until ctx ends. It does nothing if the environment sets GOGC.
-func paceCollector(ctx context.Context, procedures func() int64) {
+func paceGC(ctx context.Context, procedures func() int64) {
 	if _, chosen := os.LookupEnv("GOGC"); chosen {
 		return
 	}
-	look := time.NewTicker(paceEvery)
-	defer look.Stop()
-	var pace collectorPace
-	wished := false
+	ticker := time.NewTicker(gcSampleInterval)
+	defer ticker.Stop()
+	var pace gcPacer
+	requested := false
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-		case <-look.C:
+		case <-ticker.C:
 		}
 		n := procedures()
 		short := n >= manyProcedures/2 && memoryShort() // with few procedures, skip reading the memory metrics
-		wish := pace.frequent(n, short) && ctx.Err() == nil
-		if wish != wished {
-			wishFrequentCollections(wish)
-			wished = wish
+		frequent := pace.frequent(n, short) && ctx.Err() == nil
+		if frequent != requested {
+			requestFrequentGC(frequent)
+			requested = frequent
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 func TestCollectorRunsOftenWithManyProceduresExceptDuringABurst(t *testing.T) {
 	t.Parallel()
-	var pace collectorPace
+	var pace gcPacer
 	procedures := int64(0)
 	for _, phase := range []struct {
 		name   string
@@ -25,17 +25,17 @@ func TestCollectorRunsOftenWithManyProceduresExceptDuringABurst(t *testing.T) {
 	}{
 		{name: "few procedures, short of memory", looks: 19, change: 1000, short: true},
 		{name: "a fleet connects", looks: 40, change: 2000},
-		{name: "a pause in the burst", looks: calmLooks - 1},
+		{name: "a pause in the burst", looks: calmSamples - 1},
 		{name: "the burst is over", looks: 5, want: true},
 		{name: "devices come slowly", looks: 10, change: 100, want: true},
 		{name: "a router is lost", looks: 1, change: -33000},
 		{name: "its devices return", looks: 10, change: 3000},
 		{name: "a burst, short of memory", looks: 10, change: 3000, short: true, want: true},
 		{name: "most devices leave", looks: 1, change: -112000},
-		{name: "a pause", looks: calmLooks - 1},
+		{name: "a pause", looks: calmSamples - 1},
 		{name: "more than half of many procedures", looks: 5, want: true},
 		{name: "fewer", looks: 1, change: -6000},
-		{name: "few procedures", looks: 2 * calmLooks},
+		{name: "few procedures", looks: 2 * calmSamples},
 	} {
 		for look := range phase.looks {
 			procedures += phase.change
@@ -62,7 +62,7 @@ func TestBurstKeepsFrequentCollectionsNearTheMemoryLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		want := func(when string, percent uint64) {
 			t.Helper()
-			time.Sleep(2 * paceEvery)
+			time.Sleep(2 * gcSampleInterval)
 			synctest.Wait()
 			if got := readMetric("/gc/gogc:percent"); got != percent {
 				t.Errorf("%s: GOGC is %d, want %d", when, got, percent)
@@ -72,12 +72,12 @@ func TestBurstKeepsFrequentCollectionsNearTheMemoryLimit(t *testing.T) {
 		var routers sync.WaitGroup
 		for range 2 {
 			var procedures atomic.Int64
-			routers.Go(func() { paceCollector(ctx, func() int64 { return procedures.Add(manyProcedures) }) })
+			routers.Go(func() { paceGC(ctx, func() int64 { return procedures.Add(manyProcedures) }) })
 		}
 		want("a burst far below the limit", usual)
 		used := readMetric("/memory/classes/total:bytes") - readMetric("/memory/classes/heap/released:bytes")
 		debug.SetMemoryLimit(int64(used) * 3 / 2)
-		want("a burst near the limit", manyPercent)
+		want("a burst near the limit", frequentGCPercent)
 		stop()
 		routers.Wait()
 		want("after the routers of the process have stopped", usual)

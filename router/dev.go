@@ -147,17 +147,17 @@ func loopbackLike(host string) string {
 	return "127.0.0.1"
 }
 
-func listenAddress(host string, port, above int) string {
+func listenAddress(host string, port, offset int) string {
 	if port != 0 {
-		port += above
+		port += offset
 	}
 	return net.JoinHostPort(host, strconv.Itoa(port))
 }
 
 // Ready waits until all routers have joined each other and serve clients.
 func (d *Dev) Ready(ctx context.Context) error {
-	look := time.NewTicker(5 * time.Millisecond)
-	defer look.Stop()
+	ticker := time.NewTicker(5 * time.Millisecond)
+	defer ticker.Stop()
 	for _, r := range d.Routers {
 		for {
 			missing := r.Missing()
@@ -167,7 +167,7 @@ func (d *Dev) Ready(ctx context.Context) error {
 			select {
 			case <-ctx.Done():
 				return fmt.Errorf("router %s is not ready: %v; it sees %v", r.replica(), missing, r.node.Members())
-			case <-look.C:
+			case <-ticker.C:
 			}
 		}
 	}

@@ -79,7 +79,7 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 			return nil
 		case <-time.After(request.down):
 		}
-		next, err := Start(d.configAfter(r))
+		next, err := Start(d.restartConfig(r))
 		if err != nil {
 			return fmt.Errorf("restarting %s: %w", r.replica(), err)
 		}
@@ -90,7 +90,7 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 }
 
 // restartConfig returns the configuration for a new router with the name and the ports of stopped.
-func (d *Dev) configAfter(stopped *Router) Config {
+func (d *Dev) restartConfig(stopped *Router) Config {
 	cfg := stopped.cfg
 	cfg.Configuration = stopped.cfg.Configuration.DeepCopy()
 	cfg.Configuration.Listen = stopped.Address()

@@ -24,7 +24,7 @@ func (r *Router) apply(docs *config.Documents, err error) {
 		var declared map[cluster.ProcedureKey]cluster.Declaration
 		if declared, err = realms.DeclarationsOf(docs); err == nil {
 			r.recorder.DocumentsChanged(r.applied, docs)
-			now = v1alpha1.RouterDocumentsState{Hash: docs.Hash, Warnings: r.use(docs, declared)}
+			now = v1alpha1.RouterDocumentsState{Hash: docs.Hash, Warnings: r.serveDocuments(docs, declared)}
 			r.applied = docs
 		}
 	}
@@ -62,7 +62,7 @@ const maxWarnings = 20
 
 // serveDocuments puts the realms, procedures and webhooks of docs into effect, and returns warnings about them, one per
 // line.
-func (r *Router) use(docs *config.Documents, declared map[cluster.ProcedureKey]cluster.Declaration) string {
+func (r *Router) serveDocuments(docs *config.Documents, declared map[cluster.ProcedureKey]cluster.Declaration) string {
 	var warnings []string
 	access := make(map[string]*auth.Realm, len(docs.Realms))
 	options := auth.Options{Secret: docs.Secret, Key: r.decoyKey()}

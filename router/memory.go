@@ -48,14 +48,14 @@ const (
 // registered or left. That leaves garbage which an idle router would not collect. It collects once
 // after each burst.
 func (r *Router) releaseMemory() {
-	look := time.NewTicker(releaseEvery)
-	defer look.Stop()
+	ticker := time.NewTicker(releaseEvery)
+	defer ticker.Stop()
 	clients, changes := burst{least: clientBurst}, burst{least: changeBurst}
 	for {
 		select {
 		case <-r.ctx.Done():
 			return
-		case <-look.C:
+		case <-ticker.C:
 		}
 		r.memory.SetLimit(memoryLimit(r.cfg.Configuration)) // a pod's memory limit may change while it runs
 		r.realms.Limits.Dealer.Calls.SetLimit(realms.CallsLimit(r.memory))
@@ -68,17 +68,17 @@ func (r *Router) releaseMemory() {
 }
 
 // burst detects when a counter has stopped growing after a large increase.
-type burst struct{ least, last, released int64 }
+type burst struct{ least, last, baseline int64 }
 
 // over records the counter's current value, and reports whether a burst has ended: the counter has grown by at least b.least
 // since the last burst, but by at most a tenth of that since the last call.
 func (b *burst) over(now int64) bool {
-	came := now - b.last
+	growth := now - b.last
 	b.last = now
-	b.released = min(b.released, now)
-	if now-b.released < b.least || came > b.least/10 {
+	b.baseline = min(b.baseline, now)
+	if now-b.baseline < b.least || growth > b.least/10 {
 		return false
 	}
-	b.released = now
+	b.baseline = now
 	return true
 }

@@ -42,7 +42,7 @@ func (r *Router) documents() *config.Documents {
 
 // documentsToEvaluate returns the documents that the router checks for problems, such as procedures without a callee. It
 // returns nil while the router does not serve: before it has joined, and in a minority, its callee lists are incomplete.
-func (r *Router) judgedDocuments() *config.Documents {
+func (r *Router) documentsToEvaluate() *config.Documents {
 	if len(r.NotServing()) > 0 {
 		return nil
 	}

@@ -199,9 +199,9 @@ func (r *Router) start() error {
 	})
 	r.cfg.Limits.Memory, r.cfg.Limits.LocalPages = r.memory, r.cfg.Development
 	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, eventloop.AssignedProcessors())
-	r.problems = report.NewProblemFinder(r.reporter, r.recorder, &r.clients.Stats, r.judgedDocuments)
+	r.problems = report.NewProblemFinder(r.reporter, r.recorder, &r.clients.Stats, r.documentsToEvaluate)
 	r.problems.AuthenticatorAnswers = r.logins.AuthenticatorAnswers
-	r.clients = transport.Server{Handler: r.connected, Requests: r.httpHandler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
+	r.clients = transport.Server{Handler: r.serveConn, Requests: r.httpHandler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
 	if c.TLS != nil {
 		var err error
 		if r.certificate, err = newCertificate(c.TLS.CertFile, c.TLS.KeyFile, r.log); err != nil {
@@ -309,14 +309,14 @@ func (r *Router) serve() {
 	r.wg.Go(r.watchProblems)
 	r.wg.Go(r.record)
 	r.wg.Go(r.releaseMemory)
-	r.wg.Go(func() { paceCollector(r.ctx, r.node.ProcedureCount) })
+	r.wg.Go(func() { paceGC(r.ctx, r.node.ProcedureCount) })
 	r.wg.Go(r.forgetNames)
 	r.wg.Go(r.realms.WatchCallees)
 	r.wg.Go(r.realms.WatchMinority)
 }
 
 // serveConn runs the sessions of one client connection.
-func (r *Router) connected(conn transport.Conn) {
+func (r *Router) serveConn(conn transport.Conn) {
 	liveness.Of(conn).SetRawSocketPings(false) // off until HELLO names a client library that answers pings
 	session.New(r.ctx, r.sessions, conn).Run(r)
 }

@@ -143,29 +143,29 @@ func (r *Router) hasJoined() bool {
 // minority status, CPU shortage and surplus routers at once. It reports these at most once a second: the reason for not
 // having joined, errors with peer addresses, tokens with an unknown key, and refused registrations.
 func (r *Router) watchReadiness() {
-	look := time.NewTicker(readinessEvery)
-	defer look.Stop()
+	ticker := time.NewTicker(readinessEvery)
+	defer ticker.Stop()
 	ready, minority := false, false
 	var waiting, shortage, surplus string
 	var lookup *v1alpha1.RouterLookupState
-	var told time.Time
+	var notified time.Time
 	var unknownKeys map[string]int64
 	var refused []v1alpha1.RouterRefusedRegistration
 	for {
-		if time.Since(told) >= time.Second {
+		if time.Since(notified) >= time.Second {
 			if why, found := r.waiting(), r.lookup(); why != waiting || !reflect.DeepEqual(found, lookup) {
-				waiting, lookup, told = why, found, time.Now()
+				waiting, lookup, notified = why, found, time.Now()
 				r.admin.Changed(admin.ProcedureKey{})
 			}
 		}
-		if now := r.realms.UnknownTokenKeys(); time.Since(told) >= time.Second && !maps.Equal(now, unknownKeys) {
-			unknownKeys, told = now, time.Now()
+		if now := r.realms.UnknownTokenKeys(); time.Since(notified) >= time.Second && !maps.Equal(now, unknownKeys) {
+			unknownKeys, notified = now, time.Now()
 			r.admin.Changed(admin.ProcedureKey{})
 		}
-		if time.Since(told) >= time.Second {
+		if time.Since(notified) >= time.Second {
 			if now := r.realms.RefusedRegistrations(); !slices.Equal(now, refused) {
 				refused = now
-				told = time.Now()
+				notified = time.Now()
 				r.admin.Changed(admin.ProcedureKey{})
 			}
 		}
@@ -183,7 +183,7 @@ func (r *Router) watchReadiness() {
 		select {
 		case <-r.ctx.Done():
 			return
-		case <-look.C:
+		case <-ticker.C:
 		}
 	}
 }
@@ -235,9 +235,9 @@ func (r *Router) registerMetrics() {
 	own := &metrics.Collector{
 		Version: r.cfg.Version, State: r, Documents: r.served.Load, Clients: &r.clients, HTTP: r.http,
 		Logins: r.logins, Realms: r.realms, Webhooks: r.webhooks, Memory: r.memory, Problems: r.problems.Find,
-		Overloads: r.problems.Overloads,
-		Readings:  r.problems.Readings,
-		Vacancies: r.problems.Vacancies,
+		Overloads:   r.problems.Overloads,
+		JobProgress: r.problems.JobProgress,
+		Vacancies:   r.problems.Vacancies,
 	}
 	if r.certificate != nil {
 		own.Certificate = r.certificate.report

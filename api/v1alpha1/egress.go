@@ -80,7 +80,7 @@ func (e *Egress) CheckHost(host string, port uint16) error {
 		return e.CheckAddress(host, netip.AddrPortFrom(address, port), netip.Addr{})
 	}
 	protected := host == "localhost" || isAPIHost(host)
-	if e.has(port, func(r EgressRule) bool {
+	if e.anyRule(port, func(r EgressRule) bool {
 		return r.Host == host || !protected && (r.Host == anyPublicHost || r.matchesName(host))
 	}) {
 		return nil
@@ -99,7 +99,7 @@ func (e *Egress) CheckAddress(host string, to netip.AddrPort, api netip.Addr) er
 	if address == api {
 		protected = netip.PrefixFrom(api, api.BitLen())
 	}
-	if e.has(to.Port(), func(r EgressRule) bool {
+	if e.anyRule(to.Port(), func(r EgressRule) bool {
 		switch named := r.addresses(); {
 		case named.IsValid():
 			return named.Contains(address) && named.Bits() >= protected.Bits()
@@ -132,7 +132,7 @@ func notAllowed(what string, port uint16) error {
 }
 
 // anyRule reports whether f is true for any rule that allows port.
-func (e *Egress) has(port uint16, f func(EgressRule) bool) bool {
+func (e *Egress) anyRule(port uint16, f func(EgressRule) bool) bool {
 	return e != nil && slices.ContainsFunc(e.Allow, func(r EgressRule) bool {
 		return (len(r.Ports) == 0 || slices.Contains(r.Ports, int32(port))) && f(r)
 	})

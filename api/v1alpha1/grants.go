@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	sayNamespaces = "must contain at least one name of a namespace, or '*' for all"
+	msgNamespaces = "must contain at least one name of a namespace, or '*' for all"
 
 	maxAuthGrants = 16
 	maxNamespaces = 256
@@ -76,7 +76,7 @@ func validateGrants(spec *field.Path, realm *WampRealmSpec) (errs field.ErrorLis
 	for i, g := range realm.AuthGrants {
 		procedure := path.Index(i).Child("procedure")
 		if !validURI(g.Procedure) {
-			errs = append(errs, field.Invalid(procedure, g.Procedure, sayAuthenticatorURI))
+			errs = append(errs, field.Invalid(procedure, g.Procedure, msgAuthenticatorURI))
 		}
 		errs = slices.Concat(errs, validateLength(procedure, g.Procedure, MaxURILength),
 			validateNamespaces(path.Index(i).Child("namespaces"), g.Namespaces))
@@ -89,7 +89,7 @@ func validateNamespaces(at *field.Path, names []string) (errs field.ErrorList) {
 		errs = append(errs, field.TooMany(at, len(names), maxNamespaces))
 	}
 	if len(names) == 0 || !all(names, namespacePattern.MatchString) {
-		errs = append(errs, field.Invalid(at, names, sayNamespaces))
+		errs = append(errs, field.Invalid(at, names, msgNamespaces))
 	}
 	for i, name := range names {
 		errs = append(errs, validateLength(at.Index(i), name, maxNameLength)...)

@@ -41,7 +41,7 @@ func SplitSnapshot(content []byte, maxBytes int) [][]byte {
 	rest := content[len(SnapshotHeader)+1:]
 	var parts [][]byte
 	for room := maxBytes - len(header(MaxSnapshotParts)); len(rest) > 0; room = maxBytes {
-		end := cut(rest, room)
+		end := partLength(rest, room)
 		parts = append(parts, rest[:end])
 		rest = rest[end:]
 	}
@@ -51,7 +51,7 @@ func SplitSnapshot(content []byte, maxBytes int) [][]byte {
 
 // partLength returns the length of the longest run of whole YAML documents at the start of piece that fits into room bytes.
 // It always includes the first document, even if that is too large.
-func cut(piece []byte, room int) int {
+func partLength(piece []byte, room int) int {
 	if len(piece) <= room {
 		return len(piece)
 	}

@@ -15,9 +15,9 @@ func (r *WampRealm) NarrowedPermissions() (sentences []string) {
 	}
 	for i := range r.Spec.Roles {
 		role := &r.Spec.Roles[i]
-		prefixes := grants(role, PatternPrefix)
-		slices.SortStableFunc(prefixes, func(a, b grant) int { return len(b.uri) - len(a.uri) })
-		for _, wildcard := range grants(role, PatternWildcard) {
+		prefixes := rightsByPattern(role, PatternPrefix)
+		slices.SortStableFunc(prefixes, func(a, b patternRights) int { return len(b.uri) - len(a.uri) })
+		for _, wildcard := range rightsByPattern(role, PatternWildcard) {
 			for _, prefix := range prefixes {
 				if !PrefixMeetsWildcard(prefix.uri, wildcard.uri) {
 					continue
@@ -38,27 +38,27 @@ func (r *WampRealm) NarrowedPermissions() (sentences []string) {
 }
 
 // patternRights combines all of a role's permissions with the same URI pattern.
-type grant struct {
-	uri   string
-	gives []string // the allowed actions and disclosure settings
+type patternRights struct {
+	uri    string
+	rights []string // the allowed actions and disclosure settings
 }
 
 // rightsByPattern groups a role's permissions with the given match policy by URI, in the order of their declaration.
-func grants(role *Role, match PatternMatch) (all []grant) {
+func rightsByPattern(role *Role, match PatternMatch) (all []patternRights) {
 	for i := range role.Permissions {
 		p := &role.Permissions[i]
 		if p.Match != match {
 			continue
 		}
-		at := slices.IndexFunc(all, func(g grant) bool { return g.uri == p.URI })
+		at := slices.IndexFunc(all, func(g patternRights) bool { return g.uri == p.URI })
 		if at < 0 {
 			at = len(all)
-			all = append(all, grant{uri: p.URI})
+			all = append(all, patternRights{uri: p.URI})
 		}
 		for _, action := range p.Allow {
-			all[at].gives = append(all[at].gives, string(action))
+			all[at].rights = append(all[at].rights, string(action))
 			if p.Disclose == DiscloseAlways && (action == ActionCall || action == ActionPublish) {
-				all[at].gives = append(all[at].gives, "disclose: Always of "+string(action))
+				all[at].rights = append(all[at].rights, "disclose: Always of "+string(action))
 			}
 		}
 	}
@@ -66,12 +66,12 @@ func grants(role *Role, match PatternMatch) (all []grant) {
 }
 
 // without returns the actions and disclosure settings that g has and other lacks.
-func (g grant) without(other grant) (lost []string) {
-	for _, what := range g.gives {
+func (g patternRights) without(other patternRights) (lost []string) {
+	for _, what := range g.rights {
 		of, named := strings.CutPrefix(what, "disclose: Always of ")
 		switch {
-		case slices.Contains(other.gives, what) || slices.Contains(lost, what):
-		case named && !slices.Contains(other.gives, of): // the loss of the action itself is reported instead
+		case slices.Contains(other.rights, what) || slices.Contains(lost, what):
+		case named && !slices.Contains(other.rights, of): // the loss of the action itself is reported instead
 		default:
 			lost = append(lost, what)
 		}

@@ -8,16 +8,16 @@ const MaxURILength = 255
 // These messages match the CRDs' validation rules, so that users get the same error from the API server and from a router
 // that reads a file.
 const (
-	sayRealmURI         = "must be a URI of dot-separated components, without white space and '#', for example realm1 or com.example.realm"
-	sayRealmReserved    = "must not begin with 'wamp.', which is reserved; use another realm, for example realm1"
-	sayProcedureURI     = "must be a URI of dot-separated components, without white space and '#', for example com.example.add; a pattern needs match: prefix or wildcard"
-	sayProcedurePrivate = "must not begin with 'wamp.', which is reserved; use a domain of your own, for example com.example.add"
-	sayProcedurePrefix  = "with match: prefix, must be the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)"
-	sayProcedureWild    = "with match: wildcard, must be a URI in which an empty component stands for any, without white space and '#', for example com..add"
-	sayAuthenticatorURI = "must be a URI of dot-separated components, without white space and '#', for example com.example.authenticate"
-	sayPatternExact     = "with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
-	sayPatternPrefix    = "with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)"
-	sayPatternWildcard  = "with match: wildcard, must be a URI in which an empty component stands for any, for example com..add"
+	msgRealmURI          = "must be a URI of dot-separated components, without white space and '#', for example realm1 or com.example.realm"
+	msgRealmReserved     = "must not begin with 'wamp.', which is reserved; use another realm, for example realm1"
+	msgProcedureURI      = "must be a URI of dot-separated components, without white space and '#', for example com.example.add; a pattern needs match: prefix or wildcard"
+	msgProcedureReserved = "must not begin with 'wamp.', which is reserved; use a domain of your own, for example com.example.add"
+	msgProcedurePrefix   = "with match: prefix, must be the beginning of a URI, without white space and '#', for example com.example. (with the dot it matches whole components only)"
+	msgProcedureWildcard = "with match: wildcard, must be a URI in which an empty component stands for any, without white space and '#', for example com..add"
+	msgAuthenticatorURI  = "must be a URI of dot-separated components, without white space and '#', for example com.example.authenticate"
+	msgPatternExact      = "with match: exact, must be a URI of dot-separated components, without white space and '#', for example com.example.add"
+	msgPatternPrefix     = "with match: prefix, must be the beginning of a URI, for example com.example. (an empty uri matches every URI)"
+	msgPatternWildcard   = "with match: wildcard, must be a URI in which an empty component stands for any, for example com..add"
 )
 
 // validURI follows the loose rule of the WAMP basic profile, "URIs": components that are not

@@ -12,22 +12,22 @@ import (
 )
 
 const (
-	sayClusterName   = "must be the name of a WampCluster (a router outside Kubernetes takes any)"
-	sayRoleName      = "must be a role name of letters, digits, '-', '_' and '.', with a letter or digit first and last, for example frontend"
-	sayRoleTwice     = "role names must be unique"
-	sayAnonymousRole = "anonymous.role must be listed in roles"
-	sayNoAllow       = "must list the allowed actions (call, register, publish, subscribe, disclose), or be [] to allow none"
-	sayActionTwice   = "must not contain duplicates"
-	sayNoDisclose    = "disclose: Always requires call or publish in allow"
-	sayTrustLevel    = "must be between 0 and 1000000"
-	sayStandbys      = "must be between 0 and 1000"
-	sayHold          = "must be a duration between 0s and 5m, for example 5s"
-	sayTimeout       = "must be a duration between 1ms and 24h, for example 30s"
-	sayLatencyTarget = "must be a duration between 1ms and 24h, for example 250ms"
-	sayConcurrency   = "must be between 1 and 1000000"
-	sayHistoryLimit  = "must be between 1 and 100000"
-	sayName          = "must be set"
-	sayReplicas      = "must be between 0 and 64"
+	msgClusterName   = "must be the name of a WampCluster (a router outside Kubernetes takes any)"
+	msgRoleName      = "must be a role name of letters, digits, '-', '_' and '.', with a letter or digit first and last, for example frontend"
+	msgRoleTwice     = "role names must be unique"
+	msgAnonymousRole = "anonymous.role must be listed in roles"
+	msgNoAllow       = "must list the allowed actions (call, register, publish, subscribe, disclose), or be [] to allow none"
+	msgActionTwice   = "must not contain duplicates"
+	msgNoDisclose    = "disclose: Always requires call or publish in allow"
+	msgTrustLevel    = "must be between 0 and 1000000"
+	msgStandbys      = "must be between 0 and 1000"
+	msgHold          = "must be a duration between 0s and 5m, for example 5s"
+	msgTimeout       = "must be a duration between 1ms and 24h, for example 30s"
+	msgLatencyTarget = "must be a duration between 1ms and 24h, for example 250ms"
+	msgConcurrency   = "must be between 1 and 1000000"
+	msgHistoryLimit  = "must be between 1 and 100000"
+	msgName          = "must be set"
+	msgReplicas      = "must be between 0 and 64"
 )
 
 // These limits match the CRDs' validation markers.
@@ -66,7 +66,7 @@ func (r *WampRealm) Validate() error {
 		errs = append(errs, validateEnum(spec.Child("sessionMoves"), r.Spec.SessionMoves, SessionMovesEnabled, SessionMovesDisabled)...)
 	}
 	if a := r.Spec.Anonymous; a != nil && !slices.ContainsFunc(r.Spec.Roles, func(role Role) bool { return role.Name == a.Role }) {
-		errs = append(errs, field.Invalid(spec.Child("anonymous", "role"), a.Role, sayAnonymousRole))
+		errs = append(errs, field.Invalid(spec.Child("anonymous", "role"), a.Role, msgAnonymousRole))
 	}
 	errs = append(errs, validateRoles(spec.Child("roles"), r.Spec.Roles)...)
 	errs = append(errs, validateEventHistory(spec.Child("eventHistory"), r.Spec.EventHistory)...)
@@ -98,21 +98,21 @@ func validateProcedureURI(parent *field.Path, match MatchPolicy, uri string) (er
 	switch match {
 	case MatchExact:
 		if !validURI(uri) {
-			errs = append(errs, field.Invalid(path, uri, sayProcedureURI))
+			errs = append(errs, field.Invalid(path, uri, msgProcedureURI))
 		}
 	case MatchPrefix:
 		if uri == "" || !validPrefix(uri) {
-			errs = append(errs, field.Invalid(path, uri, sayProcedurePrefix))
+			errs = append(errs, field.Invalid(path, uri, msgProcedurePrefix))
 		}
 	case MatchWildcard:
 		if !validWildcard(uri) {
-			errs = append(errs, field.Invalid(path, uri, sayProcedureWild))
+			errs = append(errs, field.Invalid(path, uri, msgProcedureWildcard))
 		}
 	default:
 		errs = append(errs, validateEnum(parent.Child("match"), match, MatchExact, MatchPrefix, MatchWildcard)...)
 	}
 	if reservedURI(uri) {
-		errs = append(errs, field.Invalid(path, uri, sayProcedurePrivate))
+		errs = append(errs, field.Invalid(path, uri, msgProcedureReserved))
 	}
 	return errs
 }
@@ -133,7 +133,7 @@ func (s *WampProcedureSpec) validateSettings(spec *field.Path) (errs field.Error
 	errs = append(errs, s.validateTraffic(spec.Child("traffic"))...)
 	errs = append(errs, s.validateLimits(spec)...)
 	if n := s.Standbys; n != nil && (*n < 0 || *n > maxStandbys) {
-		errs = append(errs, field.Invalid(spec.Child("standbys"), *n, sayStandbys))
+		errs = append(errs, field.Invalid(spec.Child("standbys"), *n, msgStandbys))
 	}
 	return errs
 }
@@ -144,14 +144,14 @@ func (s *WampProcedureSpec) validateLimits(spec *field.Path) (errs field.ErrorLi
 		errs = append(errs, validateEnum(spec.Child("duringHandover"), s.DuringHandover, HandoverWait, HandoverOverlap, HandoverEnd)...)
 	}
 	if h := s.Hold; h != nil && (h.Duration < 0 || h.Duration > maxHold) {
-		errs = append(errs, field.Invalid(spec.Child("hold"), h.Duration.String(), sayHold))
+		errs = append(errs, field.Invalid(spec.Child("hold"), h.Duration.String(), msgHold))
 	}
 	errs = append(errs, validateTimeout(spec.Child("timeout"), s.Timeout)...)
 	if t := s.LatencyTarget; t != nil && (t.Duration < minTimeout || t.Duration > maxTimeout) {
-		errs = append(errs, field.Invalid(spec.Child("latencyTarget"), t.Duration.String(), sayLatencyTarget))
+		errs = append(errs, field.Invalid(spec.Child("latencyTarget"), t.Duration.String(), msgLatencyTarget))
 	}
 	if n := s.Concurrency; n != nil && (*n < 1 || *n > maxConcurrency) {
-		errs = append(errs, field.Invalid(spec.Child("concurrency"), *n, sayConcurrency))
+		errs = append(errs, field.Invalid(spec.Child("concurrency"), *n, msgConcurrency))
 	}
 	return append(errs, s.Queue.validate(spec.Child("queue"))...)
 }
@@ -162,7 +162,7 @@ func (c *WampCluster) Validate() error {
 	spec := field.NewPath("spec")
 	errs := validateName(c.Name)
 	if n := *c.Spec.Replicas; n < 0 || n > MaxReplicas {
-		errs = append(errs, field.Invalid(spec.Child("replicas"), n, sayReplicas))
+		errs = append(errs, field.Invalid(spec.Child("replicas"), n, msgReplicas))
 	}
 	errs = append(errs, validateEnum(spec.Child("partitionPolicy"), c.Spec.PartitionPolicy, PartitionAvailable, PartitionMajority)...)
 	errs = append(errs, c.Spec.Egress.validate(spec.Child("egress"))...)
@@ -179,14 +179,14 @@ func validateRoles(path *field.Path, roles []Role) (errs field.ErrorList) {
 		name := path.Index(i).Child("name")
 		errs = append(errs, validateLength(name, role.Name, maxNameLength)...)
 		if !roleName.MatchString(role.Name) {
-			errs = append(errs, field.Invalid(name, role.Name, sayRoleName))
+			errs = append(errs, field.Invalid(name, role.Name, msgRoleName))
 		}
 		if seen[role.Name] {
-			errs = append(errs, field.Invalid(path, role.Name, sayRoleTwice))
+			errs = append(errs, field.Invalid(path, role.Name, msgRoleTwice))
 		}
 		seen[role.Name] = true
 		if l := role.TrustLevel; l != nil && (*l < 0 || *l > maxTrustLevel) {
-			errs = append(errs, field.Invalid(path.Index(i).Child("trustLevel"), *l, sayTrustLevel))
+			errs = append(errs, field.Invalid(path.Index(i).Child("trustLevel"), *l, msgTrustLevel))
 		}
 
 		if role.Authorizer != nil {
@@ -209,15 +209,15 @@ func validatePattern(path *field.Path, match PatternMatch, uri string) (errs fie
 	switch match {
 	case PatternExact:
 		if !validURI(uri) {
-			errs = append(errs, field.Invalid(path, uri, sayPatternExact))
+			errs = append(errs, field.Invalid(path, uri, msgPatternExact))
 		}
 	case PatternPrefix:
 		if !validPrefix(uri) {
-			errs = append(errs, field.Invalid(path, uri, sayPatternPrefix))
+			errs = append(errs, field.Invalid(path, uri, msgPatternPrefix))
 		}
 	case PatternWildcard:
 		if !validWildcard(uri) {
-			errs = append(errs, field.Invalid(path, uri, sayPatternWildcard))
+			errs = append(errs, field.Invalid(path, uri, msgPatternWildcard))
 		}
 	default:
 		errs = append(errs, validateEnum(path.Child("match"), match, PatternExact, PatternPrefix, PatternWildcard)...)
@@ -232,7 +232,7 @@ func validateEventHistory(path *field.Path, history []EventHistory) (errs field.
 	for i, h := range history {
 		errs = append(errs, validatePattern(path.Index(i), h.Match, h.URI)...)
 		if h.Limit != nil && (*h.Limit < 1 || *h.Limit > maxHistory) {
-			errs = append(errs, field.Invalid(path.Index(i).Child("limit"), *h.Limit, sayHistoryLimit))
+			errs = append(errs, field.Invalid(path.Index(i).Child("limit"), *h.Limit, msgHistoryLimit))
 		}
 	}
 	return errs
@@ -243,13 +243,13 @@ func validatePermission(path *field.Path, p Permission) (errs field.ErrorList) {
 
 	allow := path.Child("allow")
 	if p.Allow == nil {
-		errs = append(errs, field.Required(allow, sayNoAllow))
+		errs = append(errs, field.Required(allow, msgNoAllow))
 	}
 	seen := make(map[Action]bool, len(p.Allow))
 	for i, action := range p.Allow {
 		errs = append(errs, validateEnum(allow.Index(i), action, ActionCall, ActionRegister, ActionPublish, ActionSubscribe, ActionDisclose)...)
 		if seen[action] {
-			errs = append(errs, field.Invalid(allow, action, sayActionTwice))
+			errs = append(errs, field.Invalid(allow, action, msgActionTwice))
 		}
 		seen[action] = true
 	}
@@ -257,7 +257,7 @@ func validatePermission(path *field.Path, p Permission) (errs field.ErrorList) {
 		errs = append(errs, validateEnum(path.Child("disclose"), p.Disclose, DiscloseAsked, DiscloseAlways)...)
 	}
 	if p.Disclose == DiscloseAlways && !seen[ActionCall] && !seen[ActionPublish] {
-		errs = append(errs, field.Invalid(path, p.Disclose, sayNoDisclose))
+		errs = append(errs, field.Invalid(path, p.Disclose, msgNoDisclose))
 	}
 	return errs
 }
@@ -265,24 +265,24 @@ func validatePermission(path *field.Path, p Permission) (errs field.ErrorList) {
 func validateRealm(path *field.Path, realm string) (errs field.ErrorList) {
 	errs = append(errs, validateLength(path, realm, MaxURILength)...)
 	if !validURI(realm) {
-		errs = append(errs, field.Invalid(path, realm, sayRealmURI))
+		errs = append(errs, field.Invalid(path, realm, msgRealmURI))
 	}
 	if reservedURI(realm) {
-		errs = append(errs, field.Invalid(path, realm, sayRealmReserved))
+		errs = append(errs, field.Invalid(path, realm, msgRealmReserved))
 	}
 	return errs
 }
 
 func validateClusterRef(path *field.Path, ref ClusterReference) (errs field.ErrorList) {
 	if ref.Name == "" {
-		errs = append(errs, field.Invalid(path.Child("name"), ref.Name, sayClusterName))
+		errs = append(errs, field.Invalid(path.Child("name"), ref.Name, msgClusterName))
 	}
 	return errs
 }
 
 func validateName(name string) (errs field.ErrorList) {
 	if name == "" {
-		errs = append(errs, field.Required(field.NewPath("metadata", "name"), sayName))
+		errs = append(errs, field.Required(field.NewPath("metadata", "name"), msgName))
 	}
 	return errs
 }

@@ -16,9 +16,9 @@ const maxAttributes = 16
 
 // These messages match the CRD's validation rules.
 const (
-	sayAttributeName    = "each name must have 1 to 63 letters, digits and '_', with a letter first, for example tenant"
-	sayAttributePath    = "each value must be a path of 1 to 255 characters, for example org.id"
-	sayAttributesLength = "names and values must have at most 1024 characters in all"
+	msgAttributeName    = "each name must have 1 to 63 letters, digits and '_', with a letter first, for example tenant"
+	msgAttributePath    = "each value must be a path of 1 to 255 characters, for example org.id"
+	msgAttributesLength = "names and values must have at most 1024 characters in all"
 )
 
 var attributeName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]{0,62}$`)
@@ -31,7 +31,7 @@ func validateAttributeValues(at *field.Path, values map[string]string) field.Err
 		length += utf8.RuneCountInString(name) + utf8.RuneCountInString(value)
 	}
 	if length > MaxAttributesLength {
-		errs = append(errs, field.Invalid(at, length, sayAttributesLength))
+		errs = append(errs, field.Invalid(at, length, msgAttributesLength))
 	}
 	return errs
 }
@@ -40,7 +40,7 @@ func validateAttributePaths(at *field.Path, paths map[string]string) field.Error
 	errs := validateAttributeNames(at, paths)
 	for _, path := range slices.Sorted(maps.Values(paths)) {
 		if path == "" || utf8.RuneCountInString(path) > maxClaimLength {
-			errs = append(errs, field.Invalid(at, path, sayAttributePath))
+			errs = append(errs, field.Invalid(at, path, msgAttributePath))
 		}
 	}
 	return errs
@@ -52,7 +52,7 @@ func validateAttributeNames(at *field.Path, byName map[string]string) (errs fiel
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		if !attributeName.MatchString(name) {
-			errs = append(errs, field.Invalid(at, name, sayAttributeName))
+			errs = append(errs, field.Invalid(at, name, msgAttributeName))
 		}
 	}
 	return errs

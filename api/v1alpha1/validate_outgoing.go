@@ -12,18 +12,18 @@ import (
 
 // These messages match the CRDs' validation rules.
 const (
-	sayEgressHost     = "must be a host in lower case without scheme and port, for example api.example.com, *.example.com, 10.8.0.1, 10.8.0.0/16 or *"
-	sayEgressPorts    = "must be between 1 and 65535"
-	sayTargetURL      = "must be an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
-	sayURLSource      = "exactly one of url and urlSecretRef must be set"
-	sayHeaderName     = "must be a header name of letters, digits, '-', '_' and '.', for example Authorization"
-	sayHeaderReserved = "must not be a header that the router controls"
-	sayHeaderSource   = "exactly one of value and secretRef must be set"
-	sayHeaderValue    = "must be one line without control characters"
-	sayWebhookName    = "must be a name of lower-case letters, digits and '-', for example orders"
-	sayWebhookTwice   = "webhook names must be unique"
-	sayWebhookMeta    = "must not be a meta topic: meta events are not sent to webhooks"
-	sayServiceInvoke  = "http may only be set when invoke is random or roundrobin"
+	msgEgressHost     = "must be a host in lower case without scheme and port, for example api.example.com, *.example.com, 10.8.0.1, 10.8.0.0/16 or *"
+	msgEgressPorts    = "must be between 1 and 65535"
+	msgTargetURL      = "must be an http or https URL without user, password, white space and '#', for example https://api.example.com/orders"
+	msgURLSource      = "exactly one of url and urlSecretRef must be set"
+	msgHeaderName     = "must be a header name of letters, digits, '-', '_' and '.', for example Authorization"
+	msgHeaderReserved = "must not be a header that the router controls"
+	msgHeaderSource   = "exactly one of value and secretRef must be set"
+	msgHeaderValue    = "must be one line without control characters"
+	msgWebhookName    = "must be a name of lower-case letters, digits and '-', for example orders"
+	msgWebhookTwice   = "webhook names must be unique"
+	msgWebhookMeta    = "must not be a meta topic: meta events are not sent to webhooks"
+	msgServiceInvoke  = "http may only be set when invoke is random or roundrobin"
 )
 
 // MaxWebhooks is how many webhooks a realm can have.
@@ -44,12 +44,12 @@ const (
 )
 
 var (
-	hostPattern    = regexp.MustCompile(`^([*][.])?[-_a-z0-9]+([.][-_a-z0-9]+)*$`)
-	targetURL      = regexp.MustCompile(`^https?://[^\s?#@/:][^\s?#@/]*([/?][^\s#]*)?$`)
-	headerName     = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
-	reservedHeader = regexp.MustCompile(`^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$`)
-	control        = regexp.MustCompile(`[[:cntrl:]]`)
-	webhookName    = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
+	hostPattern      = regexp.MustCompile(`^([*][.])?[-_a-z0-9]+([.][-_a-z0-9]+)*$`)
+	targetURL        = regexp.MustCompile(`^https?://[^\s?#@/:][^\s?#@/]*([/?][^\s#]*)?$`)
+	headerName       = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
+	reservedHeader   = regexp.MustCompile(`^(?i)(host|connection|content-length|transfer-encoding|accept-encoding|te|trailer|upgrade|webhook-(id|timestamp|signature))$`)
+	controlCharacter = regexp.MustCompile(`[[:cntrl:]]`)
+	webhookName      = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 )
 
 // ValidTargetURL reports whether text can be the URL of an HTTPTarget.
@@ -64,7 +64,7 @@ func ValidHeaderName(name string) bool {
 }
 
 // ValidHeaderValue reports whether value is one line without control characters.
-func ValidHeaderValue(value string) bool { return !control.MatchString(value) }
+func ValidHeaderValue(value string) bool { return !controlCharacter.MatchString(value) }
 
 func (e *Egress) validate(path *field.Path) (errs field.ErrorList) {
 	if e == nil {
@@ -77,13 +77,13 @@ func (e *Egress) validate(path *field.Path) (errs field.ErrorList) {
 		at := path.Child("allow").Index(i)
 		errs = append(errs, validateLength(at.Child("host"), rule.Host, maxHostLength)...)
 		if rule.Host != anyPublicHost && !hostPattern.MatchString(rule.Host) && !rule.addresses().IsValid() {
-			errs = append(errs, field.Invalid(at.Child("host"), rule.Host, sayEgressHost))
+			errs = append(errs, field.Invalid(at.Child("host"), rule.Host, msgEgressHost))
 		}
 		if n := len(rule.Ports); n > maxEgressPorts {
 			errs = append(errs, field.TooMany(at.Child("ports"), n, maxEgressPorts))
 		}
 		if slices.ContainsFunc(rule.Ports, func(p int32) bool { return p < 1 || p > 65535 }) {
-			errs = append(errs, field.Invalid(at.Child("ports"), rule.Ports, sayEgressPorts))
+			errs = append(errs, field.Invalid(at.Child("ports"), rule.Ports, msgEgressPorts))
 		}
 	}
 	return append(errs, validateLength(path.Child("certificateAuthority"), e.CertificateAuthority, maxAuthorities)...)
@@ -98,14 +98,14 @@ func validateWebhooks(path *field.Path, webhooks []Webhook) (errs field.ErrorLis
 		w, at := &webhooks[i], path.Index(i)
 		errs = append(errs, validateLength(at.Child("name"), w.Name, maxNameLength)...)
 		if !webhookName.MatchString(w.Name) {
-			errs = append(errs, field.Invalid(at.Child("name"), w.Name, sayWebhookName))
+			errs = append(errs, field.Invalid(at.Child("name"), w.Name, msgWebhookName))
 		}
 		if seen[w.Name] {
-			errs = append(errs, field.Invalid(at.Child("name"), w.Name, sayWebhookTwice))
+			errs = append(errs, field.Invalid(at.Child("name"), w.Name, msgWebhookTwice))
 		}
 		seen[w.Name] = true
 		if reservedURI(w.URI) {
-			errs = append(errs, field.Invalid(at.Child("uri"), w.URI, sayWebhookMeta))
+			errs = append(errs, field.Invalid(at.Child("uri"), w.URI, msgWebhookMeta))
 		}
 		errs = slices.Concat(errs, validatePattern(at, w.Match, w.URI), validateTarget(at, &w.HTTPTarget),
 			validateTimeout(at.Child("maxAge"), w.MaxAge),
@@ -120,7 +120,7 @@ func (s *WampProcedureSpec) validateHTTP(at *field.Path) (errs field.ErrorList) 
 		return nil
 	}
 	if s.Invoke != InvokeRandom && s.Invoke != InvokeRoundRobin {
-		errs = append(errs, field.Invalid(at, s.Invoke, sayServiceInvoke))
+		errs = append(errs, field.Invalid(at, s.Invoke, msgServiceInvoke))
 	}
 	return slices.Concat(errs, validateTarget(at, &s.HTTP.HTTPTarget),
 		validateEnum(at.Child("format"), s.HTTP.Format, FormatJSON, FormatRequest),
@@ -133,11 +133,11 @@ func validateTarget(at *field.Path, t *HTTPTarget) field.ErrorList {
 		validateEnum(at.Child("method"), t.Method, "POST", "PUT", "PATCH"), validateTimeout(at.Child("timeout"), t.Timeout))
 	switch {
 	case (t.URL != "") == (t.URLSecretRef != nil):
-		errs = append(errs, field.Invalid(at, t.URL, sayURLSource))
+		errs = append(errs, field.Invalid(at, t.URL, msgURLSource))
 	case t.URLSecretRef != nil:
 		errs = append(errs, validateSecretKey(at.Child("urlSecretRef"), *t.URLSecretRef)...)
 	case !ValidTargetURL(t.URL):
-		errs = append(errs, field.Invalid(at.Child("url"), t.URL, sayTargetURL))
+		errs = append(errs, field.Invalid(at.Child("url"), t.URL, msgTargetURL))
 	}
 	if t.SigningSecretRef != nil {
 		errs = append(errs, validateSecretKey(at.Child("signingSecretRef"), *t.SigningSecretRef)...)
@@ -155,24 +155,24 @@ func validateHeader(at *field.Path, h HTTPHeader) field.ErrorList {
 	errs := slices.Concat(validateLength(at.Child("name"), h.Name, maxNameLength), validateLength(at.Child("value"), h.Value, maxHeaderValue))
 	switch {
 	case !headerName.MatchString(h.Name):
-		errs = append(errs, field.Invalid(at.Child("name"), h.Name, sayHeaderName))
+		errs = append(errs, field.Invalid(at.Child("name"), h.Name, msgHeaderName))
 	case reservedHeader.MatchString(h.Name):
-		errs = append(errs, field.Invalid(at.Child("name"), h.Name, sayHeaderReserved))
+		errs = append(errs, field.Invalid(at.Child("name"), h.Name, msgHeaderReserved))
 	}
 	switch {
 	case (h.Value != "") == (h.SecretRef != nil):
-		errs = append(errs, field.Invalid(at, h.Name, sayHeaderSource))
+		errs = append(errs, field.Invalid(at, h.Name, msgHeaderSource))
 	case h.SecretRef != nil:
 		errs = append(errs, validateSecretKey(at.Child("secretRef"), *h.SecretRef)...)
 	case !ValidHeaderValue(h.Value):
-		errs = append(errs, field.Invalid(at.Child("value"), h.Value, sayHeaderValue))
+		errs = append(errs, field.Invalid(at.Child("value"), h.Value, msgHeaderValue))
 	}
 	return errs
 }
 
 func validateTimeout(at *field.Path, d *metav1.Duration) field.ErrorList {
 	if d != nil && (d.Duration < minTimeout || d.Duration > maxTimeout) {
-		return field.ErrorList{field.Invalid(at, d.Duration.String(), sayTimeout)}
+		return field.ErrorList{field.Invalid(at, d.Duration.String(), msgTimeout)}
 	}
 	return nil
 }

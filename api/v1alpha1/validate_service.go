@@ -25,7 +25,7 @@ func (s *WampService) Validate() error {
 
 func validateInstanceConcurrency(path *field.Path, limit *int32) field.ErrorList {
 	if limit != nil && (*limit < 1 || *limit > maxConcurrency) {
-		return field.ErrorList{field.Invalid(path, *limit, sayConcurrency)}
+		return field.ErrorList{field.Invalid(path, *limit, msgConcurrency)}
 	}
 	return nil
 }

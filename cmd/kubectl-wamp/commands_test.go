@@ -85,12 +85,12 @@ func kubernetes(t *testing.T, intercept interceptor.Funcs, more ...client.Object
 			return (&net.Dialer{}).DialContext(ctx, "tcp", server.Listener.Addr().String())
 		},
 	}
-	return &plugin{clock: func() time.Time { return now }, connect: func(p *plugin) (*session, error) {
+	return &plugin{clock: func() time.Time { return now }, connect: func(p *plugin) (*kubeSession, error) {
 		namespace := p.overrides.Context.Namespace
 		if namespace == "" {
 			namespace = "shop"
 		}
-		return &session{Source: source, namespace: namespace}, nil
+		return &kubeSession{Source: source, namespace: namespace}, nil
 	}}
 }
 
@@ -203,7 +203,7 @@ func TestErrorsAreForPeople(t *testing.T) {
 		"cannot connect to the API server: ": &net.OpError{Op: "dial", Err: errors.New("refused")},
 		"something else that is left alone.": errors.New("something else that is left alone."),
 	} {
-		if got := explained(err); !strings.Contains(got, want) {
+		if got := errorWithAdvice(err); !strings.Contains(got, want) {
 			t.Errorf("%v: %q, want %q", err, got, want)
 		}
 	}
@@ -214,7 +214,7 @@ func TestFileErrorDoesNotBlameTheAPIServer(t *testing.T) {
 	if err == nil {
 		t.Fatal("the report replaced a folder")
 	}
-	if got := explained(err); got != err.Error() {
+	if got := errorWithAdvice(err); got != err.Error() {
 		t.Errorf("got %q, want %q", got, err)
 	}
 }

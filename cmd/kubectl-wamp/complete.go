@@ -15,7 +15,7 @@ import (
 
 // completeWith connects to Kubernetes and returns the names from find as shell completions. It offers nothing if it cannot
 // connect.
-func (p *plugin) names(cmd *cobra.Command, find func(context.Context, *session) []string) ([]cobra.Completion, cobra.ShellCompDirective) {
+func (p *plugin) completeWith(cmd *cobra.Command, find func(context.Context, *kubeSession) []string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	s, err := p.connect(p)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveError
@@ -29,7 +29,7 @@ func (p *plugin) completeClusters(cmd *cobra.Command, args []string, _ string) (
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return p.names(cmd, func(ctx context.Context, s *session) (names []string) {
+	return p.completeWith(cmd, func(ctx context.Context, s *kubeSession) (names []string) {
 		list, _ := s.clusters(ctx, false)
 		for _, c := range list {
 			names = append(names, c.Name)
@@ -42,7 +42,7 @@ func (p *plugin) completeProcedures(cmd *cobra.Command, args []string, _ string)
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return p.names(cmd, func(ctx context.Context, s *session) (names []string) {
+	return p.completeWith(cmd, func(ctx context.Context, s *kubeSession) (names []string) {
 		var list v1alpha1.WampProcedureList
 		_ = s.Client.List(ctx, &list, client.InNamespace(s.namespace))
 		for _, item := range list.Items {
@@ -63,7 +63,7 @@ func (p *plugin) completeInstances(cmd *cobra.Command, args []string, word strin
 	if len(args) != 1 {
 		return p.completeProcedures(cmd, args, word)
 	}
-	return p.names(cmd, func(ctx context.Context, s *session) (names []string) {
+	return p.completeWith(cmd, func(ctx context.Context, s *kubeSession) (names []string) {
 		found, _ := s.declarations(ctx, args[0])
 		for _, d := range found {
 			if d.service != nil {
@@ -105,8 +105,8 @@ func (p *plugin) completeServices(cmd *cobra.Command, args []string, word string
 }
 
 func (p *plugin) namesInCluster(cmd *cobra.Command, cluster, word string, choose func(procedures, services []string) []string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return p.names(cmd, func(ctx context.Context, s *session) []string {
-		c, err := s.LookAt(ctx, types.NamespacedName{Namespace: s.namespace, Name: cluster}, routers.Suggestions(word))
+	return p.completeWith(cmd, func(ctx context.Context, s *kubeSession) []string {
+		c, err := s.ReadClusterWith(ctx, types.NamespacedName{Namespace: s.namespace, Name: cluster}, routers.Suggestions(word))
 		if err != nil {
 			return nil
 		}
@@ -115,7 +115,7 @@ func (p *plugin) namesInCluster(cmd *cobra.Command, cluster, word string, choose
 }
 
 func (p *plugin) completeRealms(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return p.names(cmd, func(ctx context.Context, s *session) (names []string) {
+	return p.completeWith(cmd, func(ctx context.Context, s *kubeSession) (names []string) {
 		var list v1alpha1.WampRealmList
 		_ = s.Client.List(ctx, &list, client.InNamespace(s.namespace))
 		for _, item := range list.Items {

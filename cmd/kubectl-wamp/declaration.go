@@ -36,7 +36,7 @@ func (d declaration) String() string {
 
 // declarations returns the WampProcedure and the WampService that argument names in the current namespace, in that order.
 // argument is NAME or, as in kubectl, KIND/NAME. It returns an error if neither exists.
-func (s *session) declarations(ctx context.Context, argument string) ([]declaration, error) {
+func (s *kubeSession) declarations(ctx context.Context, argument string) ([]declaration, error) {
 	procedure := declaration{procedure: &v1alpha1.WampProcedure{}}
 	service := declaration{service: &v1alpha1.WampService{}}
 	candidates := []declaration{procedure, service}

@@ -76,7 +76,7 @@ func (p *plugin) editTraffic(cmd *cobra.Command, name string, edit trafficEdit) 
 	})
 }
 
-func (s *session) editTraffic(ctx context.Context, out io.Writer, name string, edit trafficEdit) error {
+func (s *kubeSession) editTraffic(ctx context.Context, out io.Writer, name string, edit trafficEdit) error {
 	found, err := s.declarations(ctx, name)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (s *session) editTraffic(ctx context.Context, out io.Writer, name string, e
 	return err
 }
 
-func (s *session) writeTraffic(ctx context.Context, d declaration, traffic v1alpha1.Traffic) error {
+func (s *kubeSession) writeTraffic(ctx context.Context, d declaration, traffic v1alpha1.Traffic) error {
 	if len(traffic) == 0 {
 		traffic = nil // null removes the field
 	}

@@ -17,7 +17,7 @@ func eventsCommand(p *plugin) *cobra.Command {
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: p.completeURIsAndServices,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, c, err := p.heard(cmd, args[0])
+			s, c, err := p.readLiveCluster(cmd, args[0])
 			if err != nil {
 				return err
 			}

@@ -28,11 +28,11 @@ If both kinds have the name, write wampservice/NAME for the service.`,
 				return err
 			}
 			if service := found[0].service; service != nil {
-				c, missing := s.LookAt(cmd.Context(), service.Spec.ClusterRef.Key(service.Namespace), routers.Everything)
+				c, missing := s.ReadClusterWith(cmd.Context(), service.Spec.ClusterRef.Key(service.Namespace), routers.Everything)
 				return p.print(cmd.OutOrStdout(), render.NewServiceExplanation(service, c, missing))
 			}
 			procedure := found[0].procedure
-			c, missing := s.LookAt(cmd.Context(), procedure.Spec.ClusterRef.Key(procedure.Namespace), routers.Everything)
+			c, missing := s.ReadClusterWith(cmd.Context(), procedure.Spec.ClusterRef.Key(procedure.Namespace), routers.Everything)
 			return p.print(cmd.OutOrStdout(), render.NewExplanation(procedure, c, missing))
 		},
 	}

@@ -21,25 +21,25 @@ import (
 
 const (
 	// podStartTimeout is how long to wait for the Job's pod to start, and podStartPoll is the polling interval meanwhile.
-	startPatience = 2 * time.Minute
-	startPoll     = 250 * time.Millisecond
+	podStartTimeout = 2 * time.Minute
+	podStartPoll    = 250 * time.Millisecond
 	// jobResultTimeout is how long an interrupted Job may take to print its result. It exceeds the pod's termination grace
 	// period of 30 s.
-	farewell = 45 * time.Second
+	jobResultTimeout = 45 * time.Second
 	// jobDeleteTimeout limits the API request that deletes a Job.
-	removal = 10 * time.Second
+	jobDeleteTimeout = 10 * time.Second
 )
 
 // benchJob implements "bench --job", which runs the benchmark as a Kubernetes Job.
 type benchJob struct {
-	e      *entry
-	wanted bool
-	image  string
+	connector *realmConnector
+	enabled   bool
+	image     string
 }
 
-func addJob(cmd *cobra.Command, e *entry) {
-	j := &benchJob{e: e}
-	cmd.Flags().BoolVar(&j.wanted, "job", false, "run the benchmark as a Job in the Kubernetes cluster; the Job is removed afterwards")
+func addJobFlags(cmd *cobra.Command, e *realmConnector) {
+	j := &benchJob{connector: e}
+	cmd.Flags().BoolVar(&j.enabled, "job", false, "run the benchmark as a Job in the Kubernetes cluster; the Job is removed afterwards")
 	cmd.Flags().StringVar(&j.image, "image", "", "image for --job, which must contain wamp-router; default: the image of the routers")
 	cmd.Long += `
 
@@ -47,24 +47,24 @@ The connection through the API server is part of the measurement. With --job, a 
 Kubernetes cluster makes the calls through the Service that clients use.`
 	cmd.Example += `
   kubectl wamp bench demo --job --duration 0     # during a rolling update; Ctrl-C ends it`
-	here := cmd.RunE
+	runLocally := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
-		case j.wanted:
+		case j.enabled:
 			return j.run(cmd, args[1:])
 		case j.image != "":
 			return errors.New("--image requires --job")
 		}
-		return here(cmd, args)
+		return runLocally(cmd, args)
 	}
 }
 
 func (j *benchJob) run(cmd *cobra.Command, args []string) error {
-	d, err := j.e.find(cmd)
+	d, err := j.connector.resolve(cmd)
 	if err != nil {
 		return err
 	}
-	files, flags, err := d.luggage(cmd.Context())
+	files, flags, err := d.credentialFiles(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -86,27 +86,27 @@ func (j *benchJob) run(cmd *cobra.Command, args []string) error {
 	}
 	flags = append(flags, "--uri="+uri, "--")
 	job := d.job(j.image, append(flags, args...), duration, len(files) > 0)
-	if err := d.s.Client.Create(cmd.Context(), job); err != nil {
+	if err := d.kube.Client.Create(cmd.Context(), job); err != nil {
 		return err
 	}
-	defer d.s.remove(cmd, job)
+	defer d.kube.deleteJob(cmd, job)
 	if len(files) > 0 { // the pod cannot start until the Secret exists
-		if err := d.s.Client.Create(cmd.Context(), secretOf(job, files)); err != nil {
+		if err := d.kube.Client.Create(cmd.Context(), secretOf(job, files)); err != nil {
 			return err
 		}
 	}
 	if declared {
-		if err := d.s.Client.Create(cmd.Context(), procedureOf(job, d.cluster.Name, d.at.Realm, uri)); err != nil {
+		if err := d.kube.Client.Create(cmd.Context(), procedureOf(job, d.cluster.Name, d.target.Realm, uri)); err != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "cannot declare the procedure, so calls may fail while all callees reconnect: %v\n", err)
 		}
 	}
-	return d.s.follow(cmd, job)
+	return d.kube.followJob(cmd, job)
 }
 
 // deleteJob deletes a Job, and with it the pod and the other objects that it owns. It works even after the command's context
 // is canceled.
-func (s *session) remove(cmd *cobra.Command, job *batchv1.Job) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), removal)
+func (s *kubeSession) deleteJob(cmd *cobra.Command, job *batchv1.Job) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), jobDeleteTimeout)
 	defer cancel()
 	err := s.Client.Delete(ctx, job, client.PropagationPolicy("Background"))
 	if err != nil && !apierrors.IsNotFound(err) {
@@ -116,16 +116,16 @@ func (s *session) remove(cmd *cobra.Command, job *batchv1.Job) {
 
 // followJob relays the benchmark's output from the Job's pod until the final record arrives. If the command is interrupted,
 // followJob deletes the Job, which makes the benchmark print that record.
-func (s *session) follow(cmd *cobra.Command, job *batchv1.Job) error {
-	pod, err := s.started(cmd, job)
+func (s *kubeSession) followJob(cmd *cobra.Command, job *batchv1.Job) error {
+	pod, err := s.awaitJobPod(cmd, job)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(cmd.Context()))
 	defer cancel()
 	defer context.AfterFunc(cmd.Context(), func() {
-		time.AfterFunc(farewell, cancel)
-		s.remove(cmd, job)
+		time.AfterFunc(jobResultTimeout, cancel)
+		s.deleteJob(cmd, job)
 	})()
 	output, err := cmd.Flags().GetString("output")
 	if err != nil {
@@ -136,7 +136,7 @@ func (s *session) follow(cmd *cobra.Command, job *batchv1.Job) error {
 	for ctx.Err() == nil {
 		text, err := s.logs(ctx, job.Namespace, pod, &corev1.PodLogOptions{Container: benchContainer, Follow: true})
 		if err == nil {
-			seen = pass(text, relay, seen)
+			seen = relayNewLines(text, relay, seen)
 			_ = text.Close()
 			if ended, failed := relay.Ended(); ended {
 				return failed
@@ -148,7 +148,7 @@ func (s *session) follow(cmd *cobra.Command, job *batchv1.Job) error {
 			return fmt.Errorf("the Job ended without a result: %s; routers older than kubectl wamp have no bench: --image names another image", why)
 		}
 		// The log stream may have broken before the benchmark ended, so read the log once more after the pod has terminated.
-		why = s.over(ctx, job.Namespace, pod)
+		why = s.podExitReason(ctx, job.Namespace, pod)
 		if why != "" {
 			continue
 		}
@@ -161,7 +161,7 @@ func (s *session) follow(cmd *cobra.Command, job *batchv1.Job) error {
 }
 
 // relayNewLines passes the lines of text to relay, skipping the first seen lines. It returns the new number of lines seen.
-func pass(text io.Reader, relay *verbs.Relay, seen int) int {
+func relayNewLines(text io.Reader, relay *verbs.Relay, seen int) int {
 	lines := bufio.NewReader(text)
 	for n := 0; ; n++ {
 		line, err := lines.ReadString('\n')
@@ -176,7 +176,7 @@ func pass(text io.Reader, relay *verbs.Relay, seen int) int {
 }
 
 // podExitReason returns why a pod has terminated, or "" if it has not or cannot be read.
-func (s *session) over(ctx context.Context, namespace, name string) string {
+func (s *kubeSession) podExitReason(ctx context.Context, namespace, name string) string {
 	var pod corev1.Pod
 	err := s.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &pod)
 	switch {
@@ -195,17 +195,17 @@ func (s *session) over(ctx context.Context, namespace, name string) string {
 
 // awaitJobPod waits until the benchmark's container is running or has finished, and returns the pod's name. Meanwhile it
 // prints why the pod is pending.
-func (s *session) started(cmd *cobra.Command, job *batchv1.Job) (string, error) {
-	ctx, cancel := context.WithTimeout(cmd.Context(), startPatience)
+func (s *kubeSession) awaitJobPod(cmd *cobra.Command, job *batchv1.Job) (string, error) {
+	ctx, cancel := context.WithTimeout(cmd.Context(), podStartTimeout)
 	defer cancel()
-	said, state := "", ""
+	printed, state := "", ""
 	for {
 		var pods corev1.PodList
 		if err := s.Client.List(ctx, &pods, client.InNamespace(job.Namespace), client.MatchingLabels{batchv1.JobNameLabel: job.Name}); err != nil && ctx.Err() == nil {
 			return "", err
 		}
 		if state = "no pod has been created"; len(pods.Items) > 0 {
-			if state = waitsFor(&pods.Items[0]); state == "" {
+			if state = pendingReason(&pods.Items[0]); state == "" {
 				return pods.Items[0].Name, nil
 			}
 		}
@@ -214,17 +214,17 @@ func (s *session) started(cmd *cobra.Command, job *batchv1.Job) (string, error) 
 			return "", errors.New("interrupted before the first call")
 		case <-ctx.Done():
 			return "", fmt.Errorf("the Job %s/%s does not start: %s", job.Namespace, job.Name, state)
-		case <-time.After(startPoll):
+		case <-time.After(podStartPoll):
 		}
-		if state != said && len(pods.Items) > 0 && strings.Contains(state, ":") {
-			said = state
+		if state != printed && len(pods.Items) > 0 && strings.Contains(state, ":") {
+			printed = state
 			fmt.Fprintln(cmd.ErrOrStderr(), "waiting for the pod:", state)
 		}
 	}
 }
 
 // pendingReason returns why the benchmark's container has not started, or "" if it is running or has finished.
-func waitsFor(pod *corev1.Pod) string {
+func pendingReason(pod *corev1.Pod) string {
 	for _, c := range pod.Status.ContainerStatuses {
 		if c.Name != benchContainer {
 			continue

@@ -28,7 +28,7 @@ func TestResultOfAJobOutlastsABrokenLog(t *testing.T) {
 		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "bench"}}
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "bench-x", Labels: map[string]string{batchv1.JobNameLabel: job.Name}}}
 		pod.Status = corev1.PodStatus{Phase: corev1.PodSucceeded, ContainerStatuses: []corev1.ContainerStatus{{Name: benchContainer}}}
-		s := &session{Source: &kube.Source{Client: fake.NewClientBuilder().WithScheme(newScheme()).WithObjects(pod).Build()}}
+		s := &kubeSession{Source: &kube.Source{Client: fake.NewClientBuilder().WithScheme(newScheme()).WithObjects(pod).Build()}}
 		s.logs = func(context.Context, string, string, *corev1.PodLogOptions) (io.ReadCloser, error) {
 			text := test.logs[0]
 			test.logs = test.logs[1:]
@@ -38,7 +38,7 @@ func TestResultOfAJobOutlastsABrokenLog(t *testing.T) {
 		cmd.Flags().String("output", "json", "")
 		cmd.SetContext(t.Context())
 		cmd.SetOut(io.Discard)
-		if err := s.follow(cmd, job); (err != nil) != test.fails {
+		if err := s.followJob(cmd, job); (err != nil) != test.fails {
 			t.Errorf("%s: error %v", name, err)
 		}
 	}

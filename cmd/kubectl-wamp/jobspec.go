@@ -28,26 +28,26 @@ import (
 const (
 	benchContainer = "bench"
 	// credentialsDir is the mount path of the Secret with the benchmark's credentials.
-	luggageDir = "/etc/wamp-bench"
+	credentialsDir = "/etc/wamp-bench"
 	// maxJobDuration limits a Job with --duration 0, in case kubectl wamp dies without deleting it.
-	longest = 24 * time.Hour
+	maxJobDuration = 24 * time.Hour
 	// finishedJobTTL is how long a finished Job remains if kubectl wamp could not delete it.
-	keep = 5 * time.Minute
+	finishedJobTTL = 5 * time.Minute
 	// benchHold is spec.hold of the benchmark's WampProcedure: how long a call waits while there is no callee.
-	hold = 10 * time.Second
+	benchHold = 10 * time.Second
 )
 
 // credentialFiles returns the files that the benchmark's pod needs to connect and log in, by file name. It also returns the
 // pod's flags for the address, the realm and those files.
-func (d *door) luggage(ctx context.Context) (files map[string][]byte, flags []string, err error) {
-	if err := d.at.CheckAuthID(); err != nil {
+func (d *realmAccess) credentialFiles(ctx context.Context) (files map[string][]byte, flags []string, err error) {
+	if err := d.target.CheckAuthID(); err != nil {
 		return nil, nil, err
 	}
 	scheme := "ws"
 	files = map[string][]byte{}
 	add := func(flag, name string, content []byte) {
 		files[name] = content
-		flags = append(flags, "--"+flag+"="+luggageDir+"/"+name)
+		flags = append(flags, "--"+flag+"="+credentialsDir+"/"+name)
 	}
 	if d.cluster.Spec.Listener.TLS != nil {
 		scheme = "wss"
@@ -55,14 +55,14 @@ func (d *door) luggage(ctx context.Context) (files map[string][]byte, flags []st
 		if err != nil {
 			return nil, nil, fmt.Errorf("reading the certificate of the routers: %w", err)
 		}
-		name, err := nameIn(certificate)
+		name, err := serverNameFor(certificate)
 		if err != nil {
 			return nil, nil, err
 		}
 		add("ca-file", "ca.crt", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))
 		flags = append(flags, "--server-name="+name)
 	}
-	for flag, path := range map[string]string{"cert-file": d.at.CertFile, "key-file": d.at.KeyFile} {
+	for flag, path := range map[string]string{"cert-file": d.target.CertFile, "key-file": d.target.KeyFile} {
 		if path == "" {
 			continue
 		}
@@ -72,10 +72,10 @@ func (d *door) luggage(ctx context.Context) (files map[string][]byte, flags []st
 		}
 		add(flag, flag, content)
 	}
-	if method := d.at.Method; method != "" {
-		flags = append(flags, "--method="+method, "--authid="+d.at.AuthID)
+	if method := d.target.Method; method != "" {
+		flags = append(flags, "--method="+method, "--authid="+d.target.AuthID)
 		if method != "anonymous" && method != "tls" {
-			secret, err := d.at.Secret(func() (string, error) { return d.secret, nil })
+			secret, err := d.target.Secret(func() (string, error) { return d.secret, nil })
 			if err != nil {
 				return nil, nil, err
 			}
@@ -85,12 +85,12 @@ func (d *door) luggage(ctx context.Context) (files map[string][]byte, flags []st
 	host := resource.ClientServiceName(d.cluster.Name) + "." + d.cluster.Namespace + ".svc"
 	port := strconv.Itoa(int(resource.ServicePort(d.cluster)))
 	slices.Sort(flags)
-	return files, append([]string{"--address=" + scheme + "://" + net.JoinHostPort(host, port) + "/ws", "--realm=" + d.at.Realm}, flags...), nil
+	return files, append([]string{"--address=" + scheme + "://" + net.JoinHostPort(host, port) + "/ws", "--realm=" + d.target.Realm}, flags...), nil
 }
 
 // certificate fetches a router's TLS certificate through a port forward. The API server guarantees that the connection
 // reaches the router's pod, so the Job can trust this certificate regardless of its issuer.
-func (d *door) certificate(ctx context.Context) (*x509.Certificate, error) {
+func (d *realmAccess) certificate(ctx context.Context) (*x509.Certificate, error) {
 	cfg, err := d.config()
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func (d *door) certificate(ctx context.Context) (*x509.Certificate, error) {
 }
 
 // serverNameFor returns a host name or IP address for which the certificate is valid.
-func nameIn(certificate *x509.Certificate) (string, error) {
+func serverNameFor(certificate *x509.Certificate) (string, error) {
 	switch {
 	case len(certificate.DNSNames) > 0:
 		return strings.Replace(certificate.DNSNames[0], "*", "any", 1), nil
@@ -121,7 +121,7 @@ func nameIn(certificate *x509.Certificate) (string, error) {
 
 // job builds the benchmark's Job. It uses the routers' node selector, tolerations and security contexts, and by default
 // their image, which the nodes have already pulled.
-func (d *door) job(image string, args []string, duration time.Duration, luggage bool) *batchv1.Job {
+func (d *realmAccess) job(image string, args []string, duration time.Duration, mountCredentials bool) *batchv1.Job {
 	router := &d.routers[0]
 	container := corev1.Container{
 		Name: benchContainer, Args: append([]string{"bench", "-o", "json"}, args...),
@@ -146,17 +146,17 @@ func (d *door) job(image string, args []string, duration time.Duration, luggage 
 		Namespace: d.cluster.Namespace, Name: d.cluster.Name + "-bench-" + random.String(5),
 		Labels: map[string]string{"app.kubernetes.io/name": "wamp-bench", "app.kubernetes.io/instance": d.cluster.Name},
 	}}
-	if luggage {
-		container.VolumeMounts = []corev1.VolumeMount{{Name: "login", MountPath: luggageDir, ReadOnly: true}}
+	if mountCredentials {
+		container.VolumeMounts = []corev1.VolumeMount{{Name: "login", MountPath: credentialsDir, ReadOnly: true}}
 		spec.Volumes = []corev1.Volume{{Name: "login", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: job.Name}}}}
 	}
 	if duration <= 0 {
-		duration = longest
+		duration = maxJobDuration
 	}
 	spec.Containers = []corev1.Container{container}
 	job.Spec = batchv1.JobSpec{
-		BackoffLimit: ptr.To[int32](0), TTLSecondsAfterFinished: ptr.To(int32(keep.Seconds())),
-		ActiveDeadlineSeconds: ptr.To(int64((duration + startPatience + keep).Seconds())),
+		BackoffLimit: ptr.To[int32](0), TTLSecondsAfterFinished: ptr.To(int32(finishedJobTTL.Seconds())),
+		ActiveDeadlineSeconds: ptr.To(int64((duration + podStartTimeout + finishedJobTTL).Seconds())),
 		Template:              corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: job.Labels}, Spec: spec},
 	}
 	return job
@@ -164,7 +164,7 @@ func (d *door) job(image string, args []string, duration time.Duration, luggage 
 
 // pullSecrets returns the union of the image pull Secrets of a router pod and of the WampCluster's spec. The pod's list
 // includes the operator's default, and the spec's list may be newer.
-func (d *door) pullSecrets() []corev1.LocalObjectReference {
+func (d *realmAccess) pullSecrets() []corev1.LocalObjectReference {
 	var secrets []corev1.LocalObjectReference
 	for _, secret := range slices.Concat(d.routers[0].Spec.ImagePullSecrets, d.cluster.Spec.ImagePullSecrets) {
 		if !slices.Contains(secrets, secret) {
@@ -175,7 +175,7 @@ func (d *door) pullSecrets() []corev1.LocalObjectReference {
 }
 
 // ownedByJob returns object metadata with an owner reference to job, so that the object is deleted with the Job.
-func belonging(job *batchv1.Job) metav1.ObjectMeta {
+func ownedByJob(job *batchv1.Job) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Namespace: job.Namespace, Name: job.Name, Labels: job.Labels,
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: job.Name, UID: job.UID}},
@@ -184,14 +184,14 @@ func belonging(job *batchv1.Job) metav1.ObjectMeta {
 
 // secretOf builds the Secret from which the Job's pod mounts its credential files.
 func secretOf(job *batchv1.Job, files map[string][]byte) *corev1.Secret {
-	return &corev1.Secret{ObjectMeta: belonging(job), Data: files}
+	return &corev1.Secret{ObjectMeta: ownedByJob(job), Data: files}
 }
 
 // procedureOf builds the WampProcedure for the URI that the benchmark registers. Its spec.hold keeps calls waiting while the
 // callees move from a stopping router to another.
 func procedureOf(job *batchv1.Job, cluster, realm, uri string) *v1alpha1.WampProcedure {
-	return &v1alpha1.WampProcedure{ObjectMeta: belonging(job), Spec: v1alpha1.WampProcedureSpec{
+	return &v1alpha1.WampProcedure{ObjectMeta: ownedByJob(job), Spec: v1alpha1.WampProcedureSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: cluster}, Realm: realm, URI: uri,
-		Match: v1alpha1.MatchExact, Invoke: v1alpha1.InvokeRoundRobin, Hold: &metav1.Duration{Duration: hold},
+		Match: v1alpha1.MatchExact, Invoke: v1alpha1.InvokeRoundRobin, Hold: &metav1.Duration{Duration: benchHold},
 	}}
 }

@@ -17,7 +17,7 @@ func TestJobHasThePullSecretsOfTheRouters(t *testing.T) {
 		"the operator's default": {nil, secrets{{Name: "a"}}, secrets{{Name: "a"}}},
 		"during an update":       {secrets{{Name: "a"}, {Name: "b"}}, secrets{{Name: "a"}}, secrets{{Name: "a"}, {Name: "b"}}},
 	} {
-		d := &door{
+		d := &realmAccess{
 			cluster: &v1alpha1.WampCluster{Spec: v1alpha1.WampClusterSpec{ImagePullSecrets: test.spec}},
 			routers: []corev1.Pod{{Spec: corev1.PodSpec{ImagePullSecrets: test.pod}}},
 		}
@@ -28,9 +28,9 @@ func TestJobHasThePullSecretsOfTheRouters(t *testing.T) {
 }
 
 func TestJobRefusesAnAuthIDWithoutAMethod(t *testing.T) {
-	d := &door{cluster: &v1alpha1.WampCluster{}}
-	d.at.AuthID = "typo"
-	_, flags, err := d.luggage(t.Context())
+	d := &realmAccess{cluster: &v1alpha1.WampCluster{}}
+	d.target.AuthID = "typo"
+	_, flags, err := d.credentialFiles(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "--authid needs a --method") {
 		t.Errorf("the Job gets %q, with the error %v", flags, err)
 	}

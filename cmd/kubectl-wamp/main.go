@@ -38,7 +38,7 @@ func main() {
 		root.SetArgs(append([]string{"__complete"}, os.Args[1:]...))
 	}
 	if cmd, err := root.ExecuteContextC(ctx); err != nil {
-		text, code := ending(cmd, err)
+		text, code := errorTextAndCode(cmd, err)
 		fmt.Fprintln(os.Stderr, "kubectl wamp:", text)
 		os.Exit(code)
 	}
@@ -46,16 +46,16 @@ func main() {
 
 // errorTextAndCode returns the message and exit code for a command's error. Commands that join a realm use the same exit
 // codes as the wamp program.
-func ending(cmd *cobra.Command, err error) (string, int) {
+func errorTextAndCode(cmd *cobra.Command, err error) (string, int) {
 	if cmd.GroupID != realmGroup {
-		return explained(err), 1
+		return errorWithAdvice(err), 1
 	}
 	var status apierrors.APIStatus
 	var unreachable *verbs.UnreachableError
 	switch {
 	case errors.As(err, &unreachable), errors.Is(err, context.DeadlineExceeded):
-	case errors.As(err, &status), meta.IsNoMatchError(err), isConnection(err): // an error of the API server, not of a router
-		return explained(err), verbs.Unreachable
+	case errors.As(err, &status), meta.IsNoMatchError(err), isNetworkError(err): // an error of the API server, not of a router
+		return errorWithAdvice(err), verbs.ExitUnreachable
 	}
-	return verbs.Explained(err), verbs.ExitCode(err)
+	return verbs.FormatError(err), verbs.ExitCode(err)
 }

@@ -37,13 +37,13 @@ type plugin struct {
 	check      inspect.Check
 
 	// connect creates the Kubernetes clients from the kubeconfig flags.
-	connect func(*plugin) (*session, error)
+	connect func(*plugin) (*kubeSession, error)
 	// clock replaces time.Now in tests. It is nil otherwise.
 	clock func() time.Time
 }
 
 // kubeSession holds the clients for the Kubernetes API server, and the selected namespace.
-type session struct {
+type kubeSession struct {
 	*kube.Source
 	namespace string
 	// logs opens the log stream of a container.
@@ -63,7 +63,7 @@ func newScheme() *runtime.Scheme {
 }
 
 // connect creates the Kubernetes clients from the kubeconfig, which it loads as kubectl does. It sends no request yet.
-func connect(p *plugin) (*session, error) {
+func connect(p *plugin) (*kubeSession, error) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = p.kubeconfig
 	chosen := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &p.overrides)
@@ -83,13 +83,13 @@ func connect(p *plugin) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &session{Source: &kube.Source{Client: api, Dial: tunnel.Dialer{Config: config}.Dial}, namespace: namespace}
-	return s, s.ask(config)
+	s := &kubeSession{Source: &kube.Source{Client: api, Dial: tunnel.Dialer{Config: config}.Dial}, namespace: namespace}
+	return s, s.initRESTCalls(config)
 }
 
 // initRESTCalls sets s.logs and s.version. They use a REST client, because the controller-runtime client supports neither
 // request.
-func (s *session) ask(config *rest.Config) error {
+func (s *kubeSession) initRESTCalls(config *rest.Config) error {
 	config = rest.CopyConfig(config)
 	config.APIPath, config.GroupVersion = "/api", &corev1.SchemeGroupVersion
 	config.NegotiatedSerializer = scheme.Codecs.WithoutConversion()
@@ -136,7 +136,7 @@ func (p *plugin) now() time.Time {
 
 // errorWithAdvice returns the text of err, with advice for common Kubernetes errors such as a missing CRD or missing
 // permissions.
-func explained(err error) string {
+func errorWithAdvice(err error) string {
 	text := err.Error()
 	switch {
 	// A file error wraps a syscall.Errno, which implements net.Error and would be reported as a connection error below.
@@ -151,7 +151,7 @@ func explained(err error) string {
 			"and create pods/portforward; rotate-gossip-key also requires patch wampclusters, and drain patch of the WampService or WampProcedure"
 	}
 	var status apierrors.APIStatus
-	if !errors.As(err, &status) && isConnection(err) {
+	if !errors.As(err, &status) && isNetworkError(err) {
 		return "cannot connect to the API server: " + text
 	}
 	return text

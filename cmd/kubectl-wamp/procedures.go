@@ -32,7 +32,7 @@ func proceduresCommand(p *plugin) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: p.completeClusters,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			_, c, err := p.heardWith(cmd, args[0], view.Selection{Limit: routers.Everything.Limit, Realm: filter.Realm, Text: filter.Text})
+			_, c, err := p.readLiveClusterWith(cmd, args[0], view.Selection{Limit: routers.Everything.Limit, Realm: filter.Realm, Text: filter.Text})
 			if err != nil {
 				return err
 			}
@@ -62,7 +62,7 @@ func calleesCommand(p *plugin) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, c, err := p.heard(cmd, args[0])
+			s, c, err := p.readLiveCluster(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -86,26 +86,26 @@ func calleesCommand(p *plugin) *cobra.Command {
 
 // readLiveCluster reads a WampCluster and the state of its routers, without undeclared procedures. It fails unless at least
 // one router responds.
-func (p *plugin) heard(cmd *cobra.Command, name string) (*session, *routers.Cluster, error) {
-	return p.heardWith(cmd, name, view.Selection{})
+func (p *plugin) readLiveCluster(cmd *cobra.Command, name string) (*kubeSession, *routers.Cluster, error) {
+	return p.readLiveClusterWith(cmd, name, view.Selection{})
 }
 
 // readLiveClusterWith is like readLiveCluster, but also reads the undeclared procedures that match selection.
-func (p *plugin) heardWith(cmd *cobra.Command, name string, selection view.Selection) (*session, *routers.Cluster, error) {
+func (p *plugin) readLiveClusterWith(cmd *cobra.Command, name string, selection view.Selection) (*kubeSession, *routers.Cluster, error) {
 	s, err := p.connect(p)
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := s.LookAt(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: name}, selection)
+	c, err := s.ReadClusterWith(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: name}, selection)
 	switch {
 	case err != nil:
 		return nil, nil, err
-	case c.Silence != "":
-		return nil, nil, errors.New(c.Silence)
+	case c.QueryError != "":
+		return nil, nil, errors.New(c.QueryError)
 	case len(c.States) > 0:
 		return s, c, nil
 	}
-	for pod, why := range c.Trouble {
+	for pod, why := range c.Errors {
 		return nil, nil, fmt.Errorf("no router of WampCluster %s responds; %s: %s", name, pod, why)
 	}
 	return nil, nil, fmt.Errorf("WampCluster %s has no running routers: see kubectl wamp status %s", name, name)

@@ -29,13 +29,13 @@ import (
 // realmCommands returns the wamp program's client commands that are useful over a port forward. For listings such as
 // procedures and top, the plugin has its own commands, which read the routers' admin ports.
 func realmCommands(p *plugin) []*cobra.Command {
-	e := &entry{p: p}
-	all := verbs.Some("kubectl wamp", &verbs.First{Word: "CLUSTER", Example: "demo", Complete: p.completeClusters}, e.connect,
+	e := &realmConnector{plugin: p}
+	all := verbs.Commands("kubectl wamp", &verbs.LeadingArg{Placeholder: "CLUSTER", Example: "demo", Complete: p.completeClusters}, e.connect,
 		"call", "register", "publish", "subscribe", "rebalance", "switchover", "bench")
 	for _, cmd := range all {
 		cmd.GroupID = realmGroup
-		p.realmFlag(cmd, &e.at.Realm, "realm to join; can be omitted if the cluster has only one")
-		e.at.LoginFlags(cmd)
+		p.realmFlag(cmd, &e.target.Realm, "realm to join; can be omitted if the cluster has only one")
+		e.target.LoginFlags(cmd)
 		cmd.Long += `
 
 It connects to a router through the API server. Without --authid it joins anonymously. With
@@ -48,22 +48,22 @@ It connects to a router through the API server. Without --authid it joins anonym
 			verbs.CompleteFlagWith(cmd, "service", p.completeServices)
 		case "bench":
 			cmd.ValidArgsFunction = p.completeURIs
-			addJob(cmd, e)
+			addJobFlags(cmd, e)
 		}
 	}
 	return all
 }
 
 // realmConnector connects a client command to the WampCluster and realm that its command line selects.
-type entry struct {
-	p    *plugin
-	at   connection.Place
-	door *door // resolved for the first connection, then reused
+type realmConnector struct {
+	plugin *plugin
+	target connection.Target
+	access *realmAccess // resolved for the first connection, then reused
 }
 
 // connect implements clientcmd.Connect.
-func (e *entry) connect(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Client, error) {
-	d, err := e.find(cmd)
+func (e *realmConnector) connect(cmd *cobra.Command, configure func(*wamp.Config)) (*wamp.Client, error) {
+	d, err := e.resolve(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -71,32 +71,32 @@ func (e *entry) connect(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Cl
 	if err != nil {
 		return nil, err
 	}
-	change(&cfg)
+	configure(&cfg)
 	return connection.Dial(cmd, cfg)
 }
 
 // realmAccess holds the router pods and credentials for joining one realm of a WampCluster.
-type door struct {
-	s       *session
+type realmAccess struct {
+	kube    *kubeSession
 	cluster *v1alpha1.WampCluster
 	// routers lists the router pods, the ready ones first. The others are included because they may be ready by the time of
 	// a reconnect.
 	routers []corev1.Pod
 	ready   int
-	at      connection.Place
+	target  connection.Target
 	secret  string // the log-in secret, unless --secret-file is set
 	turn    int
 }
 
-func (e *entry) find(cmd *cobra.Command) (*door, error) {
-	if e.door != nil {
-		return e.door, nil
+func (e *realmConnector) resolve(cmd *cobra.Command) (*realmAccess, error) {
+	if e.access != nil {
+		return e.access, nil
 	}
-	s, err := e.p.connect(e.p)
+	s, err := e.plugin.connect(e.plugin)
 	if err != nil {
 		return nil, err
 	}
-	d := &door{s: s, at: e.at, turn: rand.IntN(v1alpha1.MaxReplicas)}
+	d := &realmAccess{kube: s, target: e.target, turn: rand.IntN(v1alpha1.MaxReplicas)}
 	name := types.NamespacedName{Namespace: s.namespace, Name: cmd.Flags().Arg(0)}
 	if d.cluster, err = s.Get(cmd.Context(), name); err != nil {
 		return nil, err
@@ -120,10 +120,10 @@ func (e *entry) find(cmd *cobra.Command) (*door, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := d.login(cmd, realm); err != nil {
+	if err := d.resolveCredentials(cmd, realm); err != nil {
 		return nil, err
 	}
-	e.door = d
+	e.access = d
 	return d, nil
 }
 
@@ -135,29 +135,29 @@ func isReady(p *corev1.Pod) bool {
 
 // realm returns the WampRealm that --realm selects, or the cluster's only one. It returns nil without an error if --realm
 // matches none, because the WampRealm may be in a namespace that the user cannot list.
-func (d *door) realm(ctx context.Context, cluster types.NamespacedName) (*v1alpha1.WampRealm, error) {
-	all, err := d.s.Realms(ctx, cluster)
-	if err != nil && d.at.Realm == "" {
+func (d *realmAccess) realm(ctx context.Context, cluster types.NamespacedName) (*v1alpha1.WampRealm, error) {
+	all, err := d.kube.Realms(ctx, cluster)
+	if err != nil && d.target.Realm == "" {
 		return nil, err
 	}
 	// Use a WampRealm that is not accepted, such as the loser of a name conflict, only if no other matches.
 	served := slices.DeleteFunc(slices.Clone(all), func(r v1alpha1.WampRealm) bool {
-		return meta.IsStatusConditionFalse(r.Status.Conditions, v1alpha1.ConditionAccepted) || d.at.Realm != "" && r.Spec.Realm != d.at.Realm
+		return meta.IsStatusConditionFalse(r.Status.Conditions, v1alpha1.ConditionAccepted) || d.target.Realm != "" && r.Spec.Realm != d.target.Realm
 	})
 	if len(served) > 0 {
 		all = served
 	}
 	names := make([]string, 0, len(all))
 	for i := range all {
-		if all[i].Spec.Realm == d.at.Realm || d.at.Realm == "" && len(all) == 1 {
-			d.at.Realm = all[i].Spec.Realm
+		if all[i].Spec.Realm == d.target.Realm || d.target.Realm == "" && len(all) == 1 {
+			d.target.Realm = all[i].Spec.Realm
 			return &all[i], nil
 		}
 		names = append(names, all[i].Spec.Realm)
 	}
 	slices.Sort(names)
 	switch {
-	case d.at.Realm != "":
+	case d.target.Realm != "":
 		return nil, nil
 	case len(names) == 0:
 		return nil, fmt.Errorf("no WampRealm refers to WampCluster %s: clients cannot join", cluster.Name)
@@ -167,7 +167,7 @@ func (d *door) realm(ctx context.Context, cluster types.NamespacedName) (*v1alph
 
 // resolveCredentials picks the principal's authentication method unless --method is set. If the method needs a secret and
 // --secret-file is unset, it reads the principal's Secret, or else prompts.
-func (d *door) login(cmd *cobra.Command, realm *v1alpha1.WampRealm) error {
+func (d *realmAccess) resolveCredentials(cmd *cobra.Command, realm *v1alpha1.WampRealm) error {
 	if realm == nil {
 		realm = &v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{Anonymous: &v1alpha1.AnonymousAccess{}}}
 	}
@@ -175,38 +175,38 @@ func (d *door) login(cmd *cobra.Command, realm *v1alpha1.WampRealm) error {
 	var names []string
 	for _, p := range realm.Spec.Principals {
 		names = append(names, p.AuthID)
-		if p.AuthID == d.at.AuthID {
+		if p.AuthID == d.target.AuthID {
 			principal = p
 		}
 	}
-	if d.at.Method == "" && d.at.AuthID != "" {
-		d.at.Method = methodOf(&principal)
+	if d.target.Method == "" && d.target.AuthID != "" {
+		d.target.Method = methodOf(&principal)
 	}
-	if d.at.Method == "" && d.at.AuthID == "" && !admitsAnybody(realm) {
-		text := fmt.Sprintf("realm %s does not allow anonymous clients: set --authid", d.at.Realm)
+	if d.target.Method == "" && d.target.AuthID == "" && !allowsAnonymous(realm) {
+		text := fmt.Sprintf("realm %s does not allow anonymous clients: set --authid", d.target.Realm)
 		if len(names) > 0 {
-			text += ", one of " + some(names)
+			text += ", one of " + joinFirstNames(names)
 		}
 		return errors.New(text)
 	}
-	if d.at.SecretFile != "" || slices.Contains([]string{"", "anonymous", "tls"}, d.at.Method) {
+	if d.target.SecretFile != "" || slices.Contains([]string{"", "anonymous", "tls"}, d.target.Method) {
 		return nil
 	}
 	err := errors.New("the WampRealm does not refer to a Secret with it")
-	if ref := referenceOf(&principal, d.at.Method); ref != nil {
-		if d.secret, err = d.read(cmd.Context(), realm.Namespace, ref); err == nil {
+	if ref := clientSecretRef(&principal, d.target.Method); ref != nil {
+		if d.secret, err = d.readSecret(cmd.Context(), realm.Namespace, ref); err == nil {
 			return nil
 		}
 	}
-	if !connection.Terminal(cmd) {
-		return fmt.Errorf("reading the secret of %s (use --secret-file instead): %w", d.at.AuthID, err)
+	if !connection.StdinIsTerminal(cmd) {
+		return fmt.Errorf("reading the secret of %s (use --secret-file instead): %w", d.target.AuthID, err)
 	}
-	d.secret, err = connection.Typed(cmd, d.at.AuthID)
+	d.secret, err = connection.PromptForSecret(cmd, d.target.AuthID)
 	return err
 }
 
 // joinFirstNames joins up to ten names with commas, and appends "and N more" for the rest.
-func some(names []string) string {
+func joinFirstNames(names []string) string {
 	const most = 10
 	if len(names) <= most {
 		return strings.Join(names, ", ")
@@ -214,7 +214,7 @@ func some(names []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-func admitsAnybody(realm *v1alpha1.WampRealm) bool {
+func allowsAnonymous(realm *v1alpha1.WampRealm) bool {
 	return realm.Spec.Anonymous != nil || slices.ContainsFunc(realm.Spec.Authenticators, func(a v1alpha1.Authenticator) bool {
 		return slices.Contains(a.Methods, v1alpha1.AuthAnonymous)
 	})
@@ -224,7 +224,7 @@ func admitsAnybody(realm *v1alpha1.WampRealm) bool {
 // can be read from a Kubernetes Secret.
 func methodOf(p *v1alpha1.Principal) string {
 	switch {
-	case referenceOf(p, "wampcra") != nil:
+	case clientSecretRef(p, "wampcra") != nil:
 		return "wampcra"
 	case p.Ticket != nil:
 		return "ticket"
@@ -242,7 +242,7 @@ func methodOf(p *v1alpha1.Principal) string {
 
 // clientSecretRef returns the Secret key that holds the value with which the principal logs in by method, or nil. It returns
 // nil for salted WAMP-CRA: the Secret holds a derived key, but the client needs the password.
-func referenceOf(p *v1alpha1.Principal, method string) *v1alpha1.SecretKeyReference {
+func clientSecretRef(p *v1alpha1.Principal, method string) *v1alpha1.SecretKeyReference {
 	switch {
 	case method == "ticket" && p.Ticket != nil:
 		return &p.Ticket.SecretRef
@@ -252,9 +252,9 @@ func referenceOf(p *v1alpha1.Principal, method string) *v1alpha1.SecretKeyRefere
 	return nil
 }
 
-func (d *door) read(ctx context.Context, namespace string, ref *v1alpha1.SecretKeyReference) (string, error) {
+func (d *realmAccess) readSecret(ctx context.Context, namespace string, ref *v1alpha1.SecretKeyReference) (string, error) {
 	var secret corev1.Secret
-	if err := d.s.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, &secret); err != nil {
+	if err := d.kube.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, &secret); err != nil {
 		return "", err
 	}
 	value := strings.TrimSpace(string(secret.Data[ref.Key]))
@@ -266,8 +266,8 @@ func (d *door) read(ctx context.Context, namespace string, ref *v1alpha1.SecretK
 
 // config returns a client configuration that reaches the routers through port forwards. Each call puts the next ready router
 // first, which spreads the connections.
-func (d *door) config() (wamp.Config, error) {
-	at, scheme := d.at, "tcp"
+func (d *realmAccess) config() (wamp.Config, error) {
+	at, scheme := d.target, "tcp"
 	if d.cluster.Spec.Listener.TLS != nil {
 		scheme = "tcps"
 	}
@@ -295,7 +295,7 @@ func (d *door) config() (wamp.Config, error) {
 }
 
 // dial opens a port forward to a router. The host part of address is the name of the router's pod.
-func (d *door) dial(ctx context.Context, _, address string) (net.Conn, error) {
+func (d *realmAccess) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	pod, text, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
@@ -304,7 +304,7 @@ func (d *door) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := d.s.Dial(ctx, d.cluster.Namespace, pod, port)
+	c, err := d.kube.Dial(ctx, d.cluster.Namespace, pod, port)
 	if err != nil {
 		return nil, err
 	}

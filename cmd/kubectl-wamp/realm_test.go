@@ -137,8 +137,8 @@ func newShop(t *testing.T, intercept interceptor.Funcs, listener *v1alpha1.Route
 		objects = append(objects, object)
 	}
 	s.WithWatch = fake.NewClientBuilder().WithScheme(newScheme()).WithObjects(objects...).WithInterceptorFuncs(intercept).Build()
-	s.connect = func(*plugin) (*session, error) {
-		return &session{Source: &kube.Source{Client: s.WithWatch, Dial: s.dial}, namespace: "shop"}, nil
+	s.connect = func(*plugin) (*kubeSession, error) {
+		return &kubeSession{Source: &kube.Source{Client: s.WithWatch, Dial: s.dial}, namespace: "shop"}, nil
 	}
 	return s
 }
@@ -168,7 +168,7 @@ func (s *shop) execute(ctx context.Context, args ...string) (code int, out, said
 	root.SetErr(&e)
 	root.SetArgs(args)
 	if cmd, err := root.ExecuteContextC(ctx); err != nil {
-		said, code = ending(cmd, err)
+		said, code = errorTextAndCode(cmd, err)
 	}
 	return code, o.String(), e.String() + said
 }
@@ -349,7 +349,7 @@ func newCluster(t *testing.T, listener *v1alpha1.RouterTLS) *cluster {
 		},
 	}, listener)
 	connect := c.connect
-	c.connect = func(p *plugin) (*session, error) {
+	c.connect = func(p *plugin) (*kubeSession, error) {
 		s, err := connect(p)
 		s.logs = c.logs
 		return s, err
@@ -371,11 +371,11 @@ func (c *cluster) logs(ctx context.Context, _, _ string, _ *corev1.PodLogOptions
 				return nil, err
 			}
 		}
-		args = strings.ReplaceAll(args, luggageDir, dir)
+		args = strings.ReplaceAll(args, credentialsDir, dir)
 	}
 	root := &cobra.Command{Use: "wamp-router", SilenceErrors: true, SilenceUsage: true}
-	var at connection.Place
-	root.AddCommand(verbs.Some("wamp-router", nil, func(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Client, error) {
+	var at connection.Target
+	root.AddCommand(verbs.Commands("wamp-router", nil, func(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Client, error) {
 		cfg, err := at.Config(func() (string, error) { return "", errors.New("no secret") })
 		if err != nil {
 			return nil, err

@@ -10,10 +10,10 @@ import (
 )
 
 // redactedText replaces a value that may be a secret.
-const removed = "(removed)"
+const redactedText = "(removed)"
 
 // redactObject removes possible secrets and the managed fields from an object.
-func strip(o *unstructured.Unstructured) {
+func redactObject(o *unstructured.Unstructured) {
 	o.SetManagedFields(nil)
 	redact(o.Object)
 	if files, ok := o.Object["data"].(map[string]any); ok && o.GetKind() == "ConfigMap" {
@@ -52,7 +52,7 @@ func redactAnnotations(v any) {
 	for name, value := range annotations {
 		// kubectl, kapp, Rancher and others store a copy of the manifest in an annotation, sometimes compressed.
 		if strings.Contains(name, "applied") || strings.HasPrefix(fmt.Sprint(value), "{") {
-			annotations[name] = removed
+			annotations[name] = redactedText
 		}
 	}
 	redact(v)
@@ -62,7 +62,7 @@ func redactValues(list any) {
 	pairs, _ := list.([]any)
 	for _, one := range pairs {
 		if pair, ok := one.(map[string]any); ok && pair["value"] != nil {
-			pair["value"] = removed
+			pair["value"] = redactedText
 		}
 	}
 }
@@ -72,10 +72,10 @@ func redactValues(list any) {
 func redactURL(text string) string {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" {
-		return removed
+		return redactedText
 	}
 	if origin := u.Scheme + "://" + u.Host; origin != text {
-		return origin + "/" + removed
+		return origin + "/" + redactedText
 	}
 	return text
 }
@@ -93,7 +93,7 @@ func redactDocuments(content string) string {
 func redactDocument(text string) string {
 	var document map[string]any
 	if yaml.Unmarshal([]byte(text), &document) != nil {
-		return removed
+		return redactedText
 	}
 	if document == nil {
 		return text // only YAML comments, such as the first line of a snapshot
@@ -101,7 +101,7 @@ func redactDocument(text string) string {
 	redact(document)
 	redacted, err := yaml.Marshal(document)
 	if err != nil {
-		return removed
+		return redactedText
 	}
 	return strings.TrimSuffix(string(redacted), "\n")
 }

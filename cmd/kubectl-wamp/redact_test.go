@@ -20,9 +20,9 @@ func TestReportRedactsRequests(t *testing.T) {
 	compiled := new(snapshot.Compiler).Compile(snapshot.ClusterInfo{Cluster: &v1alpha1.WampCluster{}}, []v1alpha1.WampRealm{realm}, nil)
 
 	a := &archive{files: map[string][]byte{}}
-	a.object("WampRealm", &realm)
-	a.object("WampProcedure", &v1alpha1.WampProcedure{Spec: v1alpha1.WampProcedureSpec{HTTP: &v1alpha1.HTTPService{HTTPTarget: target}}})
-	a.object("ConfigMap", &corev1.ConfigMap{Data: map[string]string{"snapshot.yaml": string(compiled.Content), "other": "{" + password}})
+	a.addObject("WampRealm", &realm)
+	a.addObject("WampProcedure", &v1alpha1.WampProcedure{Spec: v1alpha1.WampProcedureSpec{HTTP: &v1alpha1.HTTPService{HTTPTarget: target}}})
+	a.addObject("ConfigMap", &corev1.ConfigMap{Data: map[string]string{"snapshot.yaml": string(compiled.Content), "other": "{" + password}})
 	for _, kind := range []string{"wamprealm", "wampprocedure", "configmap"} {
 		text := string(a.files["resources/"+kind+".yaml"])
 		if strings.Contains(text, password) || !strings.Contains(text, "https://a.test/(removed)") || !strings.Contains(text, "X-Key") {
@@ -41,9 +41,9 @@ func TestReportRedactsAnnotationsOfTemplates(t *testing.T) {
 	set.Spec.Template.Annotations = pod.Annotations
 
 	a := &archive{files: map[string][]byte{}}
-	a.object("Pod", pod)
-	a.object("WampCluster", cluster)
-	a.object("StatefulSet", set)
+	a.addObject("Pod", pod)
+	a.addObject("WampCluster", cluster)
+	a.addObject("StatefulSet", set)
 	for _, kind := range []string{"pod", "wampcluster", "statefulset"} {
 		text := string(a.files["resources/"+kind+".yaml"])
 		if strings.Contains(text, password) || !strings.Contains(text, "billing") {

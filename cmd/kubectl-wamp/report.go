@@ -35,8 +35,8 @@ import (
 
 // The report requests the last logLines lines of each container's log, and keeps at most the last maxLogBytes of them.
 const (
-	mostLog  = 8 << 20
-	logLines = 50000
+	maxLogBytes = 8 << 20
+	logLines    = 50000
 )
 
 func reportCommand(p *plugin) *cobra.Command {
@@ -61,13 +61,13 @@ missing.txt lists what could not be read, for example because of missing permiss
 			if err != nil {
 				return err
 			}
-			c, err := s.LookAt(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: args[0]}, routers.Everything)
+			c, err := s.ReadClusterWith(cmd.Context(), types.NamespacedName{Namespace: s.namespace, Name: args[0]}, routers.Everything)
 			if err != nil {
 				return err
 			}
-			a := &archive{s: s, c: c, at: p.now(), files: map[string][]byte{}}
+			a := &archive{kube: s, cluster: c, created: p.now(), files: map[string][]byte{}}
 			a.collect(cmd, p)
-			name := fmt.Sprintf("wamp-report-%s-%s-%s", s.namespace, args[0], a.at.UTC().Format("20060102T150405Z"))
+			name := fmt.Sprintf("wamp-report-%s-%s-%s", s.namespace, args[0], a.created.UTC().Format("20060102T150405Z"))
 			if file == "-" {
 				return a.write(cmd.OutOrStdout(), name)
 			}
@@ -94,77 +94,77 @@ missing.txt lists what could not be read, for example because of missing permiss
 
 // archive collects the files of the "report" command's support archive in memory.
 type archive struct {
-	s       *session
-	c       *routers.Cluster
-	at      time.Time
+	kube    *kubeSession
+	cluster *routers.Cluster
+	created time.Time
 	files   map[string][]byte
 	missing []string
 }
 
 func (a *archive) collect(cmd *cobra.Command, p *plugin) {
 	ctx := cmd.Context()
-	a.print("status.txt", render.NewStatus(a.c, a.at))
-	a.print("procedures.txt", render.NewProcedures(a.c, render.Filter{}))
-	a.versions(cmd, p)
-	a.routers()
-	operators := a.resources(ctx)
-	a.events(ctx, operators)
-	a.logs(ctx, a.c.Pods)
-	a.logs(ctx, operators)
+	a.addText("status.txt", render.NewStatus(a.cluster, a.created))
+	a.addText("procedures.txt", render.NewProcedures(a.cluster, render.Filter{}))
+	a.addVersions(cmd, p)
+	a.addRouters()
+	operators := a.addResources(ctx)
+	a.addEvents(ctx, operators)
+	a.addLogs(ctx, a.cluster.Pods)
+	a.addLogs(ctx, operators)
 	if len(a.missing) > 0 {
 		a.files["missing.txt"] = []byte(strings.Join(a.missing, "\n") + "\n")
 	}
 }
 
 // noteMissing records for missing.txt that an item could not be read, and why.
-func (a *archive) lacks(what string, why any) {
+func (a *archive) noteMissing(what string, why any) {
 	a.missing = append(a.missing, strings.ReplaceAll(fmt.Sprintf("%s: %v", what, why), "\n", " "))
 }
 
-func (a *archive) print(name string, r inspect.Report) {
+func (a *archive) addText(name string, r inspect.Report) {
 	var b bytes.Buffer
 	if err := r.Write(&b); err != nil {
-		a.lacks(name, err)
+		a.noteMissing(name, err)
 		return
 	}
 	a.files[name] = b.Bytes()
 }
 
-func (a *archive) versions(cmd *cobra.Command, p *plugin) {
+func (a *archive) addVersions(cmd *cobra.Command, p *plugin) {
 	v := &render.Versions{Client: versionString()}
 	if err := p.versions(cmd, v, false); err != nil {
-		a.lacks("versions", err)
+		a.noteMissing("versions", err)
 	}
-	a.print("versions.txt", v)
-	kubernetes, err := a.s.version(cmd.Context())
+	a.addText("versions.txt", v)
+	kubernetes, err := a.kube.version(cmd.Context())
 	if err != nil {
-		a.lacks("version of Kubernetes", err)
+		a.noteMissing("version of Kubernetes", err)
 		return
 	}
 	a.files["kubernetes.json"] = kubernetes
 }
 
 // addRouters adds each router's reported state and links to the archive.
-func (a *archive) routers() {
-	if a.c.Silence != "" {
-		a.lacks("routers", a.c.Silence)
+func (a *archive) addRouters() {
+	if a.cluster.QueryError != "" {
+		a.noteMissing("routers", a.cluster.QueryError)
 	}
-	for pod, why := range a.c.Trouble {
-		a.lacks("router "+pod, why)
+	for pod, why := range a.cluster.Errors {
+		a.noteMissing("router "+pod, why)
 	}
-	for pod, state := range a.c.States {
-		a.json("routers/"+pod+"/state.json", state)
-		if links := a.c.Links[pod]; links != nil {
-			a.json("routers/"+pod+"/links.json", links)
+	for pod, state := range a.cluster.States {
+		a.addJSON("routers/"+pod+"/state.json", state)
+		if links := a.cluster.Links[pod]; links != nil {
+			a.addJSON("routers/"+pod+"/links.json", links)
 		}
 	}
 	slices.Sort(a.missing)
 }
 
-func (a *archive) json(name string, v any) {
+func (a *archive) addJSON(name string, v any) {
 	text, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
-		a.lacks(name, err)
+		a.noteMissing(name, err)
 		return
 	}
 	a.files[name] = append(text, '\n')
@@ -172,7 +172,7 @@ func (a *archive) json(name string, v any) {
 
 // ownedKinds lists the kinds of objects that belong to a WampCluster and go into the archive. Secrets are deliberately left
 // out.
-var owned = []schema.GroupVersionKind{
+var ownedKinds = []schema.GroupVersionKind{
 	{Group: "apps", Version: "v1", Kind: "StatefulSet"},
 	{Group: "apps", Version: "v1", Kind: "ControllerRevision"},
 	{Version: "v1", Kind: "Pod"},
@@ -185,37 +185,37 @@ var owned = []schema.GroupVersionKind{
 
 // addResources adds the WampCluster, its related objects and the operator's Deployment to the archive. It returns the
 // operator's pods.
-func (a *archive) resources(ctx context.Context) (operators []corev1.Pod) {
-	a.object("WampCluster", &a.c.Object)
-	for i := range a.c.Realms {
-		a.object("WampRealm", &a.c.Realms[i])
+func (a *archive) addResources(ctx context.Context) (operators []corev1.Pod) {
+	a.addObject("WampCluster", &a.cluster.Object)
+	for i := range a.cluster.Realms {
+		a.addObject("WampRealm", &a.cluster.Realms[i])
 	}
-	for i := range a.c.Procedures {
-		a.object("WampProcedure", &a.c.Procedures[i])
+	for i := range a.cluster.Procedures {
+		a.addObject("WampProcedure", &a.cluster.Procedures[i])
 	}
-	for i := range a.c.Services {
-		a.object("WampService", &a.c.Services[i])
+	for i := range a.cluster.Services {
+		a.addObject("WampService", &a.cluster.Services[i])
 	}
-	if a.c.Partial != "" {
-		a.lacks("resources", a.c.Partial)
+	if a.cluster.IncompleteReason != "" {
+		a.noteMissing("resources", a.cluster.IncompleteReason)
 	}
-	for _, kind := range owned {
-		a.list(ctx, kind, client.InNamespace(a.c.Object.Namespace), client.MatchingLabels{resource.LabelCluster: a.c.Object.Name})
+	for _, kind := range ownedKinds {
+		a.addList(ctx, kind, client.InNamespace(a.cluster.Object.Namespace), client.MatchingLabels{resource.LabelCluster: a.cluster.Object.Name})
 	}
-	a.list(ctx, schema.GroupVersionKind{Group: "apps", Version: "v1", Kind: "Deployment"}, operatorLabels)
+	a.addList(ctx, schema.GroupVersionKind{Group: "apps", Version: "v1", Kind: "Deployment"}, operatorLabels)
 	var pods corev1.PodList
-	if err := a.s.Client.List(ctx, &pods, operatorLabels); err != nil {
-		a.lacks("pods of the operator", err)
+	if err := a.kube.Client.List(ctx, &pods, operatorLabels); err != nil {
+		a.noteMissing("pods of the operator", err)
 	}
 	return pods.Items
 }
 
 // addList lists the objects of a kind, and appends them to the archive's file for that kind.
-func (a *archive) list(ctx context.Context, kind schema.GroupVersionKind, options ...client.ListOption) {
+func (a *archive) addList(ctx context.Context, kind schema.GroupVersionKind, options ...client.ListOption) {
 	var list unstructured.UnstructuredList
 	list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-	if err := a.s.Client.List(ctx, &list, options...); err != nil {
-		a.lacks(kind.Kind, err)
+	if err := a.kube.Client.List(ctx, &list, options...); err != nil {
+		a.noteMissing(kind.Kind, err)
 		return
 	}
 	for i := range list.Items {
@@ -224,10 +224,10 @@ func (a *archive) list(ctx context.Context, kind schema.GroupVersionKind, option
 }
 
 // addObject adds a custom resource that has already been fetched to the archive.
-func (a *archive) object(kind string, o client.Object) {
+func (a *archive) addObject(kind string, o client.Object) {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {
-		a.lacks(kind, err)
+		a.noteMissing(kind, err)
 		return
 	}
 	u := &unstructured.Unstructured{Object: fields}
@@ -236,27 +236,27 @@ func (a *archive) object(kind string, o client.Object) {
 }
 
 func (a *archive) add(o *unstructured.Unstructured) {
-	strip(o)
+	redactObject(o)
 	name := "resources/" + strings.ToLower(o.GetKind()) + ".yaml"
 	text, err := printable.YAML(o.Object)
 	if err != nil {
-		a.lacks(name, err)
+		a.noteMissing(name, err)
 		return
 	}
 	a.files[name] = append(append(a.files[name], "---\n"...), text...)
 }
 
 // addEvents adds the Kubernetes events of the archived objects and the operator's pods, the oldest first.
-func (a *archive) events(ctx context.Context, operators []corev1.Pod) {
-	namespaces := map[string]bool{a.c.Object.Namespace: true}
-	for _, r := range a.c.Realms {
+func (a *archive) addEvents(ctx context.Context, operators []corev1.Pod) {
+	namespaces := map[string]bool{a.cluster.Object.Namespace: true}
+	for _, r := range a.cluster.Realms {
 		namespaces[r.Namespace] = true
 	}
-	for _, r := range a.c.Procedures {
+	for _, r := range a.cluster.Procedures {
 		namespaces[r.Namespace] = true
 	}
-	for i := range a.c.Services {
-		namespaces[a.c.Services[i].Namespace] = true
+	for i := range a.cluster.Services {
+		namespaces[a.cluster.Services[i].Namespace] = true
 	}
 	for _, pod := range operators {
 		namespaces[pod.Namespace] = true
@@ -264,11 +264,11 @@ func (a *archive) events(ctx context.Context, operators []corev1.Pod) {
 	var all []corev1.Event
 	for _, namespace := range slices.Sorted(maps.Keys(namespaces)) {
 		var list corev1.EventList
-		if err := a.s.Client.List(ctx, &list, client.InNamespace(namespace)); err != nil {
-			a.lacks("events of namespace "+namespace, err)
+		if err := a.kube.Client.List(ctx, &list, client.InNamespace(namespace)); err != nil {
+			a.noteMissing("events of namespace "+namespace, err)
 			continue
 		}
-		all = append(all, slices.DeleteFunc(list.Items, func(e corev1.Event) bool { return !a.concerns(&e, operators) })...)
+		all = append(all, slices.DeleteFunc(list.Items, func(e corev1.Event) bool { return !a.isRelevant(&e, operators) })...)
 	}
 	slices.SortStableFunc(all, func(x, y corev1.Event) int { return lastSeen(&x).Compare(lastSeen(&y)) })
 	var b bytes.Buffer
@@ -287,20 +287,20 @@ func (a *archive) events(ctx context.Context, operators []corev1.Pod) {
 
 // isRelevant reports whether a Kubernetes event is about the WampCluster, an object that belongs or refers to it, or an
 // operator pod.
-func (a *archive) concerns(e *corev1.Event, operators []corev1.Pod) bool {
+func (a *archive) isRelevant(e *corev1.Event, operators []corev1.Pod) bool {
 	o := e.InvolvedObject
 	switch o.Kind {
 	case "WampService":
-		return slices.ContainsFunc(a.c.Services, func(s v1alpha1.WampService) bool { return s.Namespace == o.Namespace && s.Name == o.Name })
+		return slices.ContainsFunc(a.cluster.Services, func(s v1alpha1.WampService) bool { return s.Namespace == o.Namespace && s.Name == o.Name })
 	case "WampRealm", "WampProcedure":
-		return slices.ContainsFunc(a.c.Realms, func(r v1alpha1.WampRealm) bool {
+		return slices.ContainsFunc(a.cluster.Realms, func(r v1alpha1.WampRealm) bool {
 			return o.Kind == "WampRealm" && r.Namespace == o.Namespace && r.Name == o.Name
 		}) ||
-			slices.ContainsFunc(a.c.Procedures, func(p v1alpha1.WampProcedure) bool {
+			slices.ContainsFunc(a.cluster.Procedures, func(p v1alpha1.WampProcedure) bool {
 				return o.Kind == "WampProcedure" && p.Namespace == o.Namespace && p.Name == o.Name
 			})
 	}
-	return o.Namespace == a.c.Object.Namespace && (o.Name == a.c.Object.Name || strings.HasPrefix(o.Name, a.c.Object.Name+"-")) ||
+	return o.Namespace == a.cluster.Object.Namespace && (o.Name == a.cluster.Object.Name || strings.HasPrefix(o.Name, a.cluster.Object.Name+"-")) ||
 		slices.ContainsFunc(operators, func(p corev1.Pod) bool { return p.Namespace == o.Namespace && p.Name == o.Name })
 }
 
@@ -316,46 +316,46 @@ func lastSeen(e *corev1.Event) time.Time {
 }
 
 // addLogs adds the end of each container's log to the archive, and the previous log of a restarted container.
-func (a *archive) logs(ctx context.Context, pods []corev1.Pod) {
+func (a *archive) addLogs(ctx context.Context, pods []corev1.Pod) {
 	for i := range pods {
 		pod := &pods[i]
 		for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 			if c.State.Running != nil || c.State.Terminated != nil {
-				a.log(ctx, pod, c.Name, false)
+				a.addLog(ctx, pod, c.Name, false)
 			}
 			if c.LastTerminationState.Terminated != nil {
-				a.log(ctx, pod, c.Name, true)
+				a.addLog(ctx, pod, c.Name, true)
 			}
 		}
 	}
 }
 
-func (a *archive) log(ctx context.Context, pod *corev1.Pod, container string, previous bool) {
+func (a *archive) addLog(ctx context.Context, pod *corev1.Pod, container string, previous bool) {
 	name := path.Join("logs", pod.Namespace, pod.Name, container)
 	if previous {
 		name += ".previous"
 	}
-	text, err := a.s.logs(ctx, pod.Namespace, pod.Name, &corev1.PodLogOptions{
+	text, err := a.kube.logs(ctx, pod.Namespace, pod.Name, &corev1.PodLogOptions{
 		Container: container, Previous: previous, Timestamps: true, TailLines: ptr.To[int64](logLines),
 	})
 	if err != nil {
-		a.lacks(name, err)
+		a.noteMissing(name, err)
 		return
 	}
 	defer text.Close()
 	last := lastBytes{}
 	if _, err := io.Copy(&last, text); err != nil {
-		a.lacks(name, err)
+		a.noteMissing(name, err)
 	}
-	a.files[name+".log"] = last.b[max(0, len(last.b)-mostLog):]
+	a.files[name+".log"] = last.b[max(0, len(last.b)-maxLogBytes):]
 }
 
 // lastBytes is a writer that keeps at least the last maxLogBytes bytes written to it.
 type lastBytes struct{ b []byte }
 
 func (l *lastBytes) Write(b []byte) (int, error) {
-	if len(l.b) > 2*mostLog {
-		l.b = append(l.b[:0], l.b[len(l.b)-mostLog:]...)
+	if len(l.b) > 2*maxLogBytes {
+		l.b = append(l.b[:0], l.b[len(l.b)-maxLogBytes:]...)
 	}
 	l.b = append(l.b, b...)
 	return len(b), nil
@@ -366,7 +366,7 @@ func (a *archive) write(w io.Writer, folder string) error {
 	zip := gzip.NewWriter(w)
 	t := tar.NewWriter(zip)
 	for _, name := range slices.Sorted(maps.Keys(a.files)) {
-		head := &tar.Header{Name: folder + "/" + name, Mode: 0o600, Size: int64(len(a.files[name])), ModTime: a.at}
+		head := &tar.Header{Name: folder + "/" + name, Mode: 0o600, Size: int64(len(a.files[name])), ModTime: a.created}
 		if err := t.WriteHeader(head); err != nil {
 			return err
 		}

@@ -58,7 +58,7 @@ func reported(t *testing.T, forbidden bool) *plugin {
 	}
 	p := kubernetes(t, interceptor.Funcs{}, event("one", "demo-0"), event("two", "database-0"))
 	connect := p.connect
-	p.connect = func(p *plugin) (*session, error) {
+	p.connect = func(p *plugin) (*kubeSession, error) {
 		s, err := connect(p)
 		s.version = func(context.Context) ([]byte, error) { return []byte(`{"gitVersion":"v1.37.2"}`), nil }
 		s.logs = func(_ context.Context, _, pod string, options *corev1.PodLogOptions) (io.ReadCloser, error) {

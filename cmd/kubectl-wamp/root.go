@@ -58,7 +58,7 @@ CLUSTER-admin.`,
 }
 
 // isNetworkError reports whether err is a network failure, as opposed to an error response from a server.
-func isConnection(err error) bool {
+func isNetworkError(err error) bool {
 	var network net.Error
 	return errors.As(err, &network)
 }

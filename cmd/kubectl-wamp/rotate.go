@@ -54,12 +54,12 @@ a replacement is in progress, no other one is requested.`,
 
 // requestKey annotates the WampCluster to request a new gossip key, unless a request is still pending. It returns the
 // annotation's value, which identifies the request.
-func (s *session) requestKey(ctx context.Context, out io.Writer, name types.NamespacedName, now time.Time) (string, error) {
+func (s *kubeSession) requestKey(ctx context.Context, out io.Writer, name types.NamespacedName, now time.Time) (string, error) {
 	c, err := s.Get(ctx, name)
 	if err != nil {
 		return "", err
 	}
-	if asked := c.Annotations[v1alpha1.AnnotationRotateGossipKey]; asked != "" && asked != rotated(c) {
+	if asked := c.Annotations[v1alpha1.AnnotationRotateGossipKey]; asked != "" && asked != lastRotation(c) {
 		fmt.Fprintf(out, "The gossip key of WampCluster %s is already being replaced (request %s).\n", name, asked)
 		return asked, nil
 	}
@@ -76,40 +76,40 @@ func (s *session) requestKey(ctx context.Context, out io.Writer, name types.Name
 }
 
 // keyPollInterval is the interval at which the WampCluster's status is polled during a gossip key rotation.
-const pollKey = 250 * time.Millisecond
+const keyPollInterval = 250 * time.Millisecond
 
 // awaitKey waits until the operator has completed the requested key rotation. Meanwhile it prints each new message of the
 // Progressing condition.
-func (s *session) awaitKey(ctx context.Context, out io.Writer, name types.NamespacedName, request string) error {
-	begin, said := time.Now(), ""
+func (s *kubeSession) awaitKey(ctx context.Context, out io.Writer, name types.NamespacedName, request string) error {
+	begin, progress := time.Now(), ""
 	for {
 		c, err := s.Get(ctx, name)
 		if err != nil && ctx.Err() == nil {
 			return err
 		}
 		if err == nil {
-			if rotated(c) == request {
+			if lastRotation(c) == request {
 				fmt.Fprintf(out, "The gossip key was replaced after %s.\n", time.Since(begin).Round(100*time.Millisecond))
 				return nil
 			}
-			if now := meta.FindStatusCondition(c.Status.Conditions, v1alpha1.ConditionProgressing); now != nil && now.Status == "True" && now.Message != said {
-				said = now.Message
-				fmt.Fprintln(out, said)
+			if now := meta.FindStatusCondition(c.Status.Conditions, v1alpha1.ConditionProgressing); now != nil && now.Status == "True" && now.Message != progress {
+				progress = now.Message
+				fmt.Fprintln(out, progress)
 			}
 		}
 		select {
 		case <-ctx.Done():
-			if said == "" {
-				said = "the operator has not started; check with kubectl wamp version that it is running"
+			if progress == "" {
+				progress = "the operator has not started; check with kubectl wamp version that it is running"
 			}
-			return fmt.Errorf("the gossip key was not replaced within %s: %s", time.Since(begin).Round(time.Second), said)
-		case <-time.After(pollKey):
+			return fmt.Errorf("the gossip key was not replaced within %s: %s", time.Since(begin).Round(time.Second), progress)
+		case <-time.After(keyPollInterval):
 		}
 	}
 }
 
 // lastRotation returns the ID of the last completed request for a gossip key rotation, or "".
-func rotated(c *v1alpha1.WampCluster) string {
+func lastRotation(c *v1alpha1.WampCluster) string {
 	if c.Status.GossipKey == nil {
 		return ""
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 func statusCommand(p *plugin) *cobra.Command {
-	everywhere := false
+	allNamespaces := false
 	cmd := &cobra.Command{
 		Use:   "status [CLUSTER]",
 		Short: "Show the status of a WampCluster and its routers",
@@ -44,19 +44,19 @@ Without a name it shows the only WampCluster of the namespace, or a line for eac
 				return err
 			}
 			if len(args) == 0 {
-				return p.clusters(cmd, s, everywhere)
+				return p.clusters(cmd, s, allNamespaces)
 			}
 			return p.status(cmd, s, types.NamespacedName{Namespace: s.namespace, Name: args[0]})
 		},
 	}
-	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "list the WampClusters of all namespaces")
+	cmd.Flags().BoolVarP(&allNamespaces, "all-namespaces", "A", false, "list the WampClusters of all namespaces")
 	p.outputFlag(cmd)
 	p.check.Flag(cmd)
 	return cmd
 }
 
-func (p *plugin) status(cmd *cobra.Command, s *session, name types.NamespacedName) error {
-	c, err := s.Look(cmd.Context(), name)
+func (p *plugin) status(cmd *cobra.Command, s *kubeSession, name types.NamespacedName) error {
+	c, err := s.ReadCluster(cmd.Context(), name)
 	if err != nil {
 		return err
 	}
@@ -64,29 +64,29 @@ func (p *plugin) status(cmd *cobra.Command, s *session, name types.NamespacedNam
 	if err := p.print(cmd.OutOrStdout(), status); err != nil {
 		return err
 	}
-	return p.check.Verdict(status)
+	return p.check.Err(status)
 }
 
-func (p *plugin) clusters(cmd *cobra.Command, s *session, everywhere bool) error {
-	list, err := s.clusters(cmd.Context(), everywhere)
+func (p *plugin) clusters(cmd *cobra.Command, s *kubeSession, allNamespaces bool) error {
+	list, err := s.clusters(cmd.Context(), allNamespaces)
 	if err != nil {
 		return err
 	}
 	switch {
-	case len(list) == 0 && everywhere:
+	case len(list) == 0 && allNamespaces:
 		return fmt.Errorf("no WampClusters found in any namespace")
 	case len(list) == 0:
 		return fmt.Errorf("no WampClusters found in namespace %s: choose another namespace with -n, or list all with -A", s.namespace)
-	case len(list) == 1 && !everywhere:
+	case len(list) == 1 && !allNamespaces:
 		return p.status(cmd, s, client.ObjectKeyFromObject(&list[0]))
 	}
-	unattended := map[string]time.Time{}
+	operatorLastSeen := map[string]time.Time{}
 	for i := range list {
-		if _, asked := unattended[list[i].Namespace]; !asked {
-			unattended[list[i].Namespace] = s.Unattended(cmd.Context(), list[i].Namespace)
+		if _, asked := operatorLastSeen[list[i].Namespace]; !asked {
+			operatorLastSeen[list[i].Namespace] = s.OperatorLastSeen(cmd.Context(), list[i].Namespace)
 		}
 	}
-	if err := p.print(cmd.OutOrStdout(), render.NewClusters(list, unattended, p.now())); err != nil {
+	if err := p.print(cmd.OutOrStdout(), render.NewClusters(list, operatorLastSeen, p.now())); err != nil {
 		return err
 	}
 	return p.checkAll(cmd.Context(), s, list)
@@ -94,26 +94,26 @@ func (p *plugin) clusters(cmd *cobra.Command, s *session, everywhere bool) error
 
 // checkAll implements --check for a list of clusters. It queries the routers of each, because a WampCluster's conditions do
 // not show the problems of its services.
-func (p *plugin) checkAll(ctx context.Context, s *session, list []v1alpha1.WampCluster) error {
+func (p *plugin) checkAll(ctx context.Context, s *kubeSession, list []v1alpha1.WampCluster) error {
 	if !p.check {
 		return nil
 	}
 	var all []*render.Status
 	for i := range list {
-		c, err := s.Look(ctx, client.ObjectKeyFromObject(&list[i]))
+		c, err := s.ReadCluster(ctx, client.ObjectKeyFromObject(&list[i]))
 		if err != nil {
 			return err
 		}
 		all = append(all, render.NewStatus(c, p.now()))
 	}
-	return p.check.Verdict(all...)
+	return p.check.Err(all...)
 }
 
 // clusters lists the WampClusters of the selected namespace or of all namespaces, sorted by namespace and name.
-func (s *session) clusters(ctx context.Context, everywhere bool) ([]v1alpha1.WampCluster, error) {
+func (s *kubeSession) clusters(ctx context.Context, allNamespaces bool) ([]v1alpha1.WampCluster, error) {
 	var list v1alpha1.WampClusterList
 	namespace := s.namespace
-	if everywhere {
+	if allNamespaces {
 		namespace = ""
 	}
 	if err := s.Client.List(ctx, &list, client.InNamespace(namespace)); err != nil {

@@ -19,7 +19,7 @@ import (
 func topCommand(p *plugin) *cobra.Command {
 	var realm string
 	var pattern inspect.Pattern
-	every, looks := time.Duration(0), 0
+	every, refreshes := time.Duration(0), 0
 	cmd := &cobra.Command{
 		Use:   "top CLUSTER [URI]",
 		Short: "Watch the calls of declared procedures, or of the callees of one",
@@ -44,13 +44,13 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 			if err != nil {
 				return err
 			}
-			s, c, err := p.heardWith(cmd, args[0], view.Selection{URI: strings.Join(args[1:], "")})
+			s, c, err := p.readLiveClusterWith(cmd, args[0], view.Selection{URI: strings.Join(args[1:], "")})
 			if err != nil {
 				return err
 			}
 			var of *snapshot.ProcedureKey
 			if len(args) == 2 {
-				key, err := render.Choose(c, realm, args[1], match)
+				key, err := render.FindProcedure(c, realm, args[1], match)
 				if err != nil {
 					return err
 				}
@@ -59,7 +59,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 				}
 				of = &key
 			}
-			figures, err := s.Figures(cmd.Context(), c)
+			figures, err := s.NewStatsReader(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
@@ -69,14 +69,14 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 			defer tick.Stop()
 			for seen := 0; ; seen++ {
 				now := &render.TopSample{At: time.Now()}
-				now.Figures, now.Trouble, err = figures.Read(cmd.Context(), of)
+				now.Figures, now.Errors, err = figures.Read(cmd.Context(), of)
 				switch {
 				case cmd.Context().Err() != nil:
 					return nil
 				case err != nil:
 					return err
 				case len(now.Figures) == 0:
-					for pod, why := range now.Trouble {
+					for pod, why := range now.Errors {
 						return fmt.Errorf("no router has figures; %s: %s", pod, why)
 					}
 					return errors.New("no router is running")
@@ -88,7 +88,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 						top.NameInstances(figures.Readers().Callees(cmd.Context(), c, *of))
 					}
 					if of == nil && realm != "" {
-						top.Only(realm)
+						top.FilterRealm(realm)
 					}
 					if p.output == "yaml" {
 						fmt.Fprintln(cmd.OutOrStdout(), "---") // each refresh is a separate YAML document
@@ -97,7 +97,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 						return err
 					}
 				}
-				if looks > 0 && seen >= looks {
+				if refreshes > 0 && seen >= refreshes {
 					return nil
 				}
 				select {
@@ -111,7 +111,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 	p.realmFlag(cmd, &realm, "show only this realm")
 	pattern.Flag(cmd)
 	cmd.Flags().DurationVar(&every, "every", 2*time.Second, "how often to look")
-	cmd.Flags().IntVar(&looks, "count", 0, "end after so many looks")
+	cmd.Flags().IntVar(&refreshes, "count", 0, "end after so many looks")
 	p.outputFlag(cmd)
 	return cmd
 }

@@ -42,11 +42,11 @@ The name can be omitted if the namespace has only one WampCluster.`,
 			if err != nil {
 				return err
 			}
-			name, err := s.only(cmd.Context(), args)
+			name, err := s.selectCluster(cmd.Context(), args)
 			if err != nil {
 				return err
 			}
-			source := &pageSource{session: s, name: name, now: p.now, flags: inspect.GivenFlags(cmd, "kubeconfig", "context")}
+			source := &pageSource{kubeSession: s, name: name, now: p.now, flags: inspect.GivenFlags(cmd, "kubeconfig", "context")}
 			if _, err := source.Look(cmd.Context()); err != nil {
 				return err
 			}
@@ -58,7 +58,7 @@ The name can be omitted if the namespace has only one WampCluster.`,
 }
 
 // selectCluster returns the WampCluster named by args[0] or, without arguments, the only WampCluster in the namespace.
-func (s *session) only(ctx context.Context, args []string) (types.NamespacedName, error) {
+func (s *kubeSession) selectCluster(ctx context.Context, args []string) (types.NamespacedName, error) {
 	if len(args) > 0 {
 		return types.NamespacedName{Namespace: s.namespace, Name: args[0]}, nil
 	}
@@ -81,28 +81,28 @@ func (s *session) only(ctx context.Context, args []string) (types.NamespacedName
 
 // declarationsInterval is how often the web UI rereads the WampRealms, WampProcedures and WampServices. They are cached
 // because there may be many.
-const attachEvery = 20 * time.Second
+const declarationsInterval = 20 * time.Second
 
 // pageSource supplies the web UI with a WampCluster's data from the API server. It implements ui.Source.
 type pageSource struct {
-	*session
+	*kubeSession
 	name types.NamespacedName
 	now  func() time.Time
 	// flags holds the user's --kubeconfig and --context flags, for the commands that the web UI suggests.
 	flags []string
 
-	mu       sync.Mutex
-	attached time.Time
-	partial  string // Cluster.IncompleteReason, cached with declared
-	declared []ui.Declaration
-	getters  map[string]getter // keyed by pod name
+	mu                 sync.Mutex
+	declarationsReadAt time.Time
+	incompleteReason   string // Cluster.IncompleteReason, cached with declared
+	declared           []ui.Declaration
+	adminClients       map[string]adminClient // keyed by pod name
 }
 
 var _ view.CommandSource = (*pageSource)(nil)
 
 // adminClient sends requests to one router's admin port. It is reused, with its connections, until the pod's UID or the
 // token changes.
-type getter struct {
+type adminClient struct {
 	id  string
 	get func(context.Context, string) (*http.Response, error)
 }
@@ -111,33 +111,33 @@ type getter struct {
 func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c, err := s.Outline(ctx, s.name)
+	c, err := s.Discover(ctx, s.name)
 	if err != nil {
-		return nil, errors.New(explained(err))
+		return nil, errors.New(errorWithAdvice(err))
 	}
-	if time.Since(s.attached) >= attachEvery {
-		if err := s.Attach(ctx, c); err != nil {
-			return nil, errors.New(explained(err))
+	if time.Since(s.declarationsReadAt) >= declarationsInterval {
+		if err := s.ReadDeclarations(ctx, c); err != nil {
+			return nil, errors.New(errorWithAdvice(err))
 		}
-		s.attached, s.partial, s.declared = time.Now(), c.Partial, render.Declarations(c)
+		s.declarationsReadAt, s.incompleteReason, s.declared = time.Now(), c.IncompleteReason, render.Declarations(c)
 	}
-	c.Partial = s.partial
+	c.IncompleteReason = s.incompleteReason
 	token, err := s.Token(ctx, s.name)
 	if err != nil {
-		c.Silence = err.Error()
+		c.QueryError = err.Error()
 	}
 	out := &ui.Cluster{Name: s.name.String(), Replicas: int(resource.Replicas(&c.Object)), Problems: render.Problems(c, s.now()), Declared: s.declared, Known: true}
-	last := s.getters
-	s.getters = map[string]getter{}
+	last := s.adminClients
+	s.adminClients = map[string]adminClient{}
 	for i := range c.Pods {
 		pod := &c.Pods[i]
-		r := ui.Router{Name: pod.Name, ID: string(pod.UID) + "/" + token, Place: pod.Spec.NodeName, State: render.Absence(pod)}
+		r := ui.Router{Name: pod.Name, ID: string(pod.UID) + "/" + token, Place: pod.Spec.NodeName, State: render.NotRunningReason(pod)}
 		if pod.Status.Phase == corev1.PodRunning && token != "" {
 			g := last[pod.Name]
 			if g.id != r.ID {
-				g = getter{r.ID, s.Reader(pod.Namespace, pod.Name, token).Request}
+				g = adminClient{r.ID, s.Reader(pod.Namespace, pod.Name, token).Request}
 			}
-			s.getters[pod.Name], r.Get = g, g.get
+			s.adminClients[pod.Name], r.Get = g, g.get
 		}
 		out.Routers = append(out.Routers, r)
 	}

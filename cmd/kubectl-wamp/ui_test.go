@@ -27,7 +27,7 @@ func TestUI(t *testing.T) {
 	}
 	p := kubernetes(t, interceptor.Funcs{})
 	connect := p.connect
-	p.connect = func(p *plugin) (*session, error) {
+	p.connect = func(p *plugin) (*kubeSession, error) {
 		s, err := connect(p)
 		s.Dial = func(ctx context.Context, _, _ string, _ int) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "tcp", dev.Routers[0].AdminAddress())

@@ -13,7 +13,7 @@ import (
 )
 
 func versionCommand(p *plugin) *cobra.Command {
-	onlyClient, everywhere := false, false
+	onlyClient, allNamespaces := false, false
 	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Print the versions of kubectl wamp, the operator and the routers",
@@ -25,7 +25,7 @@ that the routers of the WampClusters in the namespace report.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			v := &render.Versions{Client: versionString()}
 			if !onlyClient {
-				if err := p.versions(cmd, v, everywhere); err != nil {
+				if err := p.versions(cmd, v, allNamespaces); err != nil {
 					// Print the plugin's version to standard error, so that a script cannot mistake it for the complete
 					// output.
 					cmd.PrintErrln("kubectl-wamp", v.Client)
@@ -36,7 +36,7 @@ that the routers of the WampClusters in the namespace report.`,
 		},
 	}
 	cmd.Flags().BoolVar(&onlyClient, "client", false, "print only the version of kubectl wamp, without connecting to a cluster")
-	cmd.Flags().BoolVarP(&everywhere, "all-namespaces", "A", false, "include the routers of all namespaces")
+	cmd.Flags().BoolVarP(&allNamespaces, "all-namespaces", "A", false, "include the routers of all namespaces")
 	p.outputFlag(cmd)
 	return cmd
 }
@@ -44,7 +44,7 @@ that the routers of the WampClusters in the namespace report.`,
 // operatorLabels selects the operator's Deployment and pods, with any installation method.
 var operatorLabels = client.MatchingLabels{"app.kubernetes.io/name": "wamp-operator"}
 
-func (p *plugin) versions(cmd *cobra.Command, v *render.Versions, everywhere bool) error {
+func (p *plugin) versions(cmd *cobra.Command, v *render.Versions, allNamespaces bool) error {
 	s, err := p.connect(p)
 	if err != nil {
 		return err
@@ -71,18 +71,18 @@ func (p *plugin) versions(cmd *cobra.Command, v *render.Versions, everywhere boo
 		v.Operators = append(v.Operators, o)
 	}
 	slices.SortFunc(v.Operators, func(a, b render.Operator) int { return strings.Compare(a.Namespace+"/"+a.Name, b.Namespace+"/"+b.Name) })
-	clusters, err := s.clusters(ctx, everywhere)
+	clusters, err := s.clusters(ctx, allNamespaces)
 	if err != nil {
 		return err
 	}
 	for i := range clusters {
-		c, err := s.Look(ctx, client.ObjectKeyFromObject(&clusters[i]))
+		c, err := s.ReadCluster(ctx, client.ObjectKeyFromObject(&clusters[i]))
 		if err != nil {
 			return err
 		}
-		v.Clusters = append(v.Clusters, render.NewRouters(c))
-		if c.Silence != "" {
-			v.Notes = append(v.Notes, "The routers of "+clusters[i].Namespace+"/"+clusters[i].Name+" did not report their versions: "+c.Silence+".")
+		v.Clusters = append(v.Clusters, render.NewRouterVersions(c))
+		if c.QueryError != "" {
+			v.Notes = append(v.Notes, "The routers of "+clusters[i].Namespace+"/"+clusters[i].Name+" did not report their versions: "+c.QueryError+".")
 		}
 	}
 	return nil

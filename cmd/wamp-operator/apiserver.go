@@ -26,9 +26,9 @@ const rightsRetry = 5 * time.Second
 //
 // During the wait, the liveness probe succeeds, and the readiness probe fails with the reason for the wait.
 func waitForAPIServer(ctx context.Context, log logr.Logger, config *rest.Config, probes string) error {
-	asking := rest.CopyConfig(config)
-	asking.Timeout = 5 * time.Second
-	client, err := discovery.NewDiscoveryClientForConfig(asking)
+	shortTimeout := rest.CopyConfig(config)
+	shortTimeout.Timeout = 5 * time.Second
+	client, err := discovery.NewDiscoveryClientForConfig(shortTimeout)
 	if err != nil {
 		return err
 	}
@@ -37,11 +37,11 @@ func waitForAPIServer(ctx context.Context, log logr.Logger, config *rest.Config,
 	}
 	stop := answerProbes(log, probes, "waiting for the API server")
 	defer stop()
-	var said time.Time
+	var lastLogged time.Time
 	for {
-		if time.Since(said) > time.Minute {
+		if time.Since(lastLogged) > time.Minute {
 			log.Info("waiting for the API server", "reason", err.Error())
-			said = time.Now()
+			lastLogged = time.Now()
 		}
 		select {
 		case <-ctx.Done():

@@ -21,24 +21,24 @@ import (
 
 // command is a subcommand of wamp-operator. The Helm chart runs these subcommands in its hook Job and in its test.
 type command struct {
-	name, about string
+	name, description string
 	// flag is the name of the flag that selects the command's object as NAMESPACE/NAME, and flagUsage is its help text.
-	flag, flagAbout string
+	flag, flagUsage string
 	timeout         time.Duration
-	run             func(ctx context.Context, c client.Client, object types.NamespacedName, say func(string)) error
+	run             func(ctx context.Context, c client.Client, object types.NamespacedName, progress func(string)) error
 }
 
 var commands = []command{
 	{
-		name: "apply", about: "applies the WampCluster, WampRealms, WampProcedures and WampServices in a ConfigMap, which becomes their owner",
-		flag: "configmap", flagAbout: "NAMESPACE/NAME of the ConfigMap, with the manifests under the key manifests.yaml", timeout: time.Minute,
+		name: "apply", description: "applies the WampCluster, WampRealms, WampProcedures and WampServices in a ConfigMap, which becomes their owner",
+		flag: "configmap", flagUsage: "NAMESPACE/NAME of the ConfigMap, with the manifests under the key manifests.yaml", timeout: time.Minute,
 		run: installation.Apply,
 	},
 	{
-		name: "check", about: "checks that the API server accepts the custom resources and that an operator is active",
-		flag: "deployment", flagAbout: "NAMESPACE/NAME of the operator's Deployment", timeout: 2 * time.Minute,
-		run: func(ctx context.Context, c client.Client, deployment types.NamespacedName, say func(string)) error {
-			return installation.Check(ctx, c, deployment, controllers.LeaseName, say)
+		name: "check", description: "checks that the API server accepts the custom resources and that an operator is active",
+		flag: "deployment", flagUsage: "NAMESPACE/NAME of the operator's Deployment", timeout: 2 * time.Minute,
+		run: func(ctx context.Context, c client.Client, deployment types.NamespacedName, progress func(string)) error {
+			return installation.Check(ctx, c, deployment, controllers.LeaseName, progress)
 		},
 	},
 }
@@ -46,10 +46,10 @@ var commands = []command{
 // parse reads the arguments after the command's name.
 func (k command) parse(args []string) (object types.NamespacedName, timeout time.Duration, err error) {
 	flags := pflag.NewFlagSet("wamp-operator "+k.name, pflag.ContinueOnError)
-	name := flags.String(k.flag, "", k.flagAbout)
+	name := flags.String(k.flag, "", k.flagUsage)
 	flags.DurationVar(&timeout, "timeout", k.timeout, "how long to wait")
 	flags.Usage = func() {
-		fmt.Fprintf(os.Stdout, "wamp-operator %s %s.\n\n%s", k.name, k.about, flags.FlagUsages())
+		fmt.Fprintf(os.Stdout, "wamp-operator %s %s.\n\n%s", k.name, k.description, flags.FlagUsages())
 	}
 	if err := flags.Parse(args); err != nil {
 		return object, 0, err

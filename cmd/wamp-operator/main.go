@@ -64,43 +64,43 @@ func main() {
 
 func run(config *rest.Config, o options) error {
 	ctx := ctrl.SetupSignalHandler()
-	boundMemory(ctx, ctrl.Log)
+	setMemoryLimit(ctx, ctrl.Log)
 	config.UserAgent = "wamp-operator/" + versionString()
 	// Disable client-side rate limiting, because thousands of procedure statuses are written after all routers restart. The
 	// number of reconcilers bounds the concurrent requests, and API Priority and Fairness limits their rate.
 	config.QPS = -1
 
-	served := metricsserver.Options{BindAddress: o.metricsAddress, SecureServing: o.metricsSecure}
+	metricsOptions := metricsserver.Options{BindAddress: o.metricsAddress, SecureServing: o.metricsSecure}
 	if o.metricsSecure {
-		served.FilterProvider = filters.WithAuthenticationAndAuthorization
+		metricsOptions.FilterProvider = filters.WithAuthenticationAndAuthorization
 	}
 	if err := waitForAPIServer(ctx, ctrl.Log, config, o.probeAddress); err != nil {
 		return err
 	}
-	asking, err := client.New(config, client.Options{Scheme: controllers.NewScheme()})
+	reviewClient, err := client.New(config, client.Options{Scheme: controllers.NewScheme()})
 	if err != nil {
 		return fmt.Errorf("creating a client: %w", err)
 	}
-	may := &rights.Watch{Client: asking, Log: ctrl.Log.WithName("rights"), Namespaces: o.namespaces}
-	namespaces, err := waitForRights(ctx, ctrl.Log, may, o.probeAddress)
+	permissions := &rights.Watch{Client: reviewClient, Log: ctrl.Log.WithName("rights"), Namespaces: o.namespaces}
+	namespaces, err := waitForRights(ctx, ctrl.Log, permissions, o.probeAddress)
 	if err != nil {
 		return err
 	}
-	managed := ctrl.Options{
+	managerOptions := ctrl.Options{
 		Scheme:                 controllers.NewScheme(),
 		Cache:                  controllers.CacheOptions(namespaces),
 		Client:                 controllers.ClientOptions(),
-		Metrics:                served,
+		Metrics:                metricsOptions,
 		HealthProbeBindAddress: o.probeAddress,
 	}
 	if o.leaderElection {
-		controllers.ElectLeader(&managed, o.leaderElectionNamespace)
-		if err := controllers.NameLeader(&managed, config, os.Getenv("POD_NAME")); err != nil {
+		controllers.ElectLeader(&managerOptions, o.leaderElectionNamespace)
+		if err := controllers.NameLeader(&managerOptions, config, os.Getenv("POD_NAME")); err != nil {
 			return fmt.Errorf("preparing the lease: %w", err)
 		}
 	}
 	config.Wrap(controllers.WrapTransport)
-	mgr, err := ctrl.NewManager(config, managed)
+	mgr, err := ctrl.NewManager(config, managerOptions)
 	if err != nil {
 		return fmt.Errorf("starting the manager: %w", err)
 	}
@@ -110,10 +110,10 @@ func run(config *rest.Config, o options) error {
 	if err := mgr.AddReadyzCheck("caches", controllers.Ready(mgr.GetCache())); err != nil {
 		return err
 	}
-	if err := mgr.AddReadyzCheck("rights", may.Ready); err != nil {
+	if err := mgr.AddReadyzCheck("rights", permissions.Ready); err != nil {
 		return err
 	}
-	if err := mgr.Add(may); err != nil {
+	if err := mgr.Add(permissions); err != nil {
 		return err
 	}
 	if err := o.scaler.Locate(controllers.PodNamespace(), os.Getenv("POD_NAME"), os.Getenv("POD_IP")); err != nil {
@@ -123,7 +123,7 @@ func run(config *rest.Config, o options) error {
 		RouterImage:            o.routerImage,
 		RouterImagePullSecrets: o.routerImagePullSecrets,
 		Namespaces:             namespaces,
-		Name:                   controllers.OperatorName(&managed),
+		Name:                   controllers.OperatorName(&managerOptions),
 		Node:                   os.Getenv("WAMP_OPERATOR_NODE"),
 		Scaler:                 o.scaler,
 	})
@@ -132,9 +132,9 @@ func run(config *rest.Config, o options) error {
 	}
 	for _, collector := range []prometheus.Collector{
 		metrics.Build{Version: versionString()},
-		metrics.Readiness{Lacking: may.Lacking, Ready: func() bool {
+		metrics.Readiness{Lacking: permissions.Lacking, Ready: func() bool {
 			request := (&http.Request{}).WithContext(ctx)
-			return may.Ready(request) == nil && controllers.Ready(mgr.GetCache())(request) == nil
+			return permissions.Ready(request) == nil && controllers.Ready(mgr.GetCache())(request) == nil
 		}},
 	} {
 		if err := runtimemetrics.Registry.Register(collector); err != nil {

@@ -12,7 +12,7 @@ import (
 // setMemoryLimit sets the Go runtime's soft memory limit to 90% of the container's limit, so that uncollected garbage does
 // not get the operator OOM-killed. It follows changes of the container's limit while the pod runs. It does nothing if the
 // container has no limit or GOMEMLIMIT is set.
-func boundMemory(ctx context.Context, log logr.Logger, options ...memlimit.Option) {
+func setMemoryLimit(ctx context.Context, log logr.Logger, options ...memlimit.Option) {
 	limit, err := memlimit.Set(append(options, memlimit.WithRefreshInterval(ctx, time.Minute))...)
 	switch {
 	case err != nil:

@@ -18,7 +18,7 @@ func TestMemoryStaysBelowTheLimit(t *testing.T) {
 	bound := func() int64 {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		boundMemory(ctx, logr.Discard(), memlimit.WithProvider(memlimit.Limit(container)))
+		setMemoryLimit(ctx, logr.Discard(), memlimit.WithProvider(memlimit.Limit(container)))
 		return debug.SetMemoryLimit(-1)
 	}
 	t.Setenv("GOMEMLIMIT", "300MiB")

@@ -52,7 +52,7 @@ func parse(args []string) (options, error) {
 	flags.Usage = func() {
 		fmt.Fprintf(os.Stdout, "wamp-operator runs the controllers of WampCluster, WampRealm, WampProcedure and WampService.\n\n%s\n", flags.FlagUsages())
 		for _, k := range commands {
-			fmt.Fprintf(os.Stdout, "wamp-operator %s %s; see wamp-operator %s --help.\n", k.name, k.about, k.name)
+			fmt.Fprintf(os.Stdout, "wamp-operator %s %s; see wamp-operator %s --help.\n", k.name, k.description, k.name)
 		}
 	}
 	flags.SetOutput(io.Discard)

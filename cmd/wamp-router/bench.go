@@ -11,13 +11,13 @@ import (
 // benchCommand returns the wamp program's "bench" command. wamp-router includes it so that "kubectl wamp bench --job" can
 // use the router image, which the nodes have already pulled.
 func benchCommand() *cobra.Command {
-	var flagged connection.Place
+	var flagged connection.Target
 	secret := ""
-	cmd := verbs.Some("wamp-router", nil, func(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error) {
-		at := flagged.Over(connection.Place{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm})
+	cmd := verbs.Commands("wamp-router", nil, func(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error) {
+		at := flagged.WithDefaults(connection.Target{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm})
 		cfg, err := at.Config(func() (_ string, err error) {
 			if secret == "" {
-				secret, err = connection.Typed(cmd, at.AuthID)
+				secret, err = connection.PromptForSecret(cmd, at.AuthID)
 			}
 			return secret, err
 		})

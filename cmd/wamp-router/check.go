@@ -65,21 +65,21 @@ router would misread it, such as a fraction in place of a whole number.`,
 					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
 				}
 			}
-			for _, note := range slices.Concat(fetchedKeys, idlePlaceholders(docs), undeclaredNames(docs), hangingCalls(docs), queueNotes(docs), poolNotes(docs), docs.Ignored) {
+			for _, note := range slices.Concat(fetchedKeys, placeholderNotes(docs), undeclaredNames(docs), hangingCallNotes(docs), queueNotes(docs), poolNotes(docs), docs.Ignored) {
 				fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
 			}
 			if docs.Refused > 0 {
-				return fmt.Errorf("%s to another namespace would be refused", count(docs.Refused, "reference"))
+				return fmt.Errorf("%s to another namespace would be refused", pluralize(docs.Refused, "reference"))
 			}
 			if strict && len(warnings) > 0 {
-				return fmt.Errorf("%s, and --strict allows none", count(len(warnings), "warning"))
+				return fmt.Errorf("%s, and --strict allows none", pluralize(len(warnings), "warning"))
 			}
 			if file != "" {
 				fmt.Fprintf(cmd.OutOrStdout(), "%s is good\n", file)
 			}
-			summary := count(len(docs.Realms), "realm") + ", " + count(len(docs.Procedures), "procedure")
+			summary := pluralize(len(docs.Realms), "realm") + ", " + pluralize(len(docs.Procedures), "procedure")
 			if len(docs.Services) > 0 {
-				summary += ", " + count(len(docs.Services), "service")
+				summary += ", " + pluralize(len(docs.Services), "service")
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), "good:", summary)
 			return nil
@@ -121,7 +121,7 @@ func load(file string, documents []string) (*config.Documents, []string, error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	warnings := slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), countWarnings(peers, docs), numberWarnings(cfg, peers, docs))
+	warnings := slices.Concat(unknown, adminWarnings(cfg), exposureWarnings(cfg, docs), replicaCountWarnings(peers, docs), ordinalWarnings(cfg, peers, docs))
 	return docs, slices.Concat(warnings, exemptionWarnings(cfg, docs), warningsOf(docs)), nil
 }
 

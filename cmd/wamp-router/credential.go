@@ -35,9 +35,9 @@ output, and to standard error the principal that refers to it.`,
 }
 
 // credentialFlags holds the flags that the subcommands of "credential" share.
-type credential struct{ role, secret string }
+type credentialFlags struct{ role, secret string }
 
-func (c *credential) add(cmd *cobra.Command) {
+func (c *credentialFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&c.role, "role", "user", "role of the principal")
 	cmd.Flags().StringVar(&c.secret, "secret", "", "name of the Secret (default: the authid)")
 }
@@ -51,7 +51,7 @@ func oneAuthID(cmd *cobra.Command, args []string) error {
 }
 
 func scramCommand() *cobra.Command {
-	var c credential
+	var c credentialFlags
 	var kdf string
 	var iterations, memory int32
 	cmd := &cobra.Command{
@@ -69,11 +69,11 @@ func scramCommand() *cobra.Command {
 			}
 			salt := randomSalt()
 			s.Salt = base64.StdEncoding.EncodeToString(salt)
-			return c.make(cmd, args[0], func(password, secret string, p *v1alpha1.Principal) (map[string]string, error) {
+			return c.generate(cmd, args[0], func(password, secret string, p *v1alpha1.Principal) (map[string]string, error) {
 				s.StoredKeyRef = v1alpha1.SecretKeyReference{Name: secret, Key: "stored"}
 				s.ServerKeyRef = v1alpha1.SecretKeyReference{Name: secret, Key: "server"}
 				p.SCRAM = s
-				if err := check(p); err != nil {
+				if err := validatePrincipal(p); err != nil {
 					return nil, err
 				}
 				keys, err := auth.DeriveSCRAM(password, auth.KDF{
@@ -97,7 +97,7 @@ func scramCommand() *cobra.Command {
 }
 
 func craCommand() *cobra.Command {
-	var c credential
+	var c credentialFlags
 	var iterations int32
 	cmd := &cobra.Command{
 		Use:     "wampcra AUTHID",
@@ -108,9 +108,9 @@ func craCommand() *cobra.Command {
 			salted := &v1alpha1.CRASalt{
 				Salt: base64.StdEncoding.EncodeToString(randomSalt()), Iterations: iterations, KeyLength: 32,
 			}
-			return c.make(cmd, args[0], func(password, secret string, p *v1alpha1.Principal) (map[string]string, error) {
+			return c.generate(cmd, args[0], func(password, secret string, p *v1alpha1.Principal) (map[string]string, error) {
 				p.WampCRA = &v1alpha1.CRACredential{SecretRef: v1alpha1.SecretKeyReference{Name: secret, Key: "derived"}, Salted: salted}
-				if err := check(p); err != nil {
+				if err := validatePrincipal(p); err != nil {
 					return nil, err
 				}
 				key, err := auth.DeriveCRA(password, *salted)
@@ -125,7 +125,7 @@ func craCommand() *cobra.Command {
 
 // generate reads a password and calls derive on it. It prints the resulting Secret to standard output, and the WampRealm's
 // principal entry to standard error.
-func (c *credential) make(cmd *cobra.Command, authID string, derive func(password, secret string, p *v1alpha1.Principal) (map[string]string, error)) error {
+func (c *credentialFlags) generate(cmd *cobra.Command, authID string, derive func(password, secret string, p *v1alpha1.Principal) (map[string]string, error)) error {
 	password, err := readPassword(cmd)
 	if err != nil {
 		return err
@@ -155,7 +155,7 @@ func (c *credential) make(cmd *cobra.Command, authID string, derive func(passwor
 }
 
 // validatePrincipal returns an error if a WampRealm with this principal would be invalid.
-func check(p *v1alpha1.Principal) error {
+func validatePrincipal(p *v1alpha1.Principal) error {
 	realm := &v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: "any"}, Realm: "any",
 		Roles: []v1alpha1.Role{{Name: p.Role}}, Principals: []v1alpha1.Principal{*p},
@@ -172,7 +172,7 @@ func randomSalt() []byte {
 
 // readPassword reads a password: from the terminal without echo, or else from the first line of standard input.
 func readPassword(cmd *cobra.Command) (string, error) {
-	if connection.Terminal(cmd) {
+	if connection.StdinIsTerminal(cmd) {
 		return connection.Prompt(cmd, "Password: ")
 	}
 	line, err := verbs.Interruptible(cmd.Context(), func() (string, error) { return bufio.NewReader(cmd.InOrStdin()).ReadString('\n') })

@@ -52,7 +52,7 @@ A POST request to an administration port stops one router and starts it again 10
 			return dev(cmd.Context(), cmd.OutOrStdout(), cfg)
 		},
 	}
-	cmd.Flags().Var(number{value: &cfg.Replicas, least: 1, most: 64}, "replicas", "number of routers, at most 64")
+	cmd.Flags().Var(intRangeFlag{value: &cfg.Replicas, min: 1, max: 64}, "replicas", "number of routers, at most 64")
 	cmd.Flags().StringVar(&cfg.Listen, "listen", "127.0.0.1:8080", "address of the first router")
 	cmd.Flags().StringSliceVarP(&cfg.Documents, "filename", "f", nil, "file or folder of documents; may be repeated")
 	cmd.Flags().BoolVar(&cfg.Pprof, "pprof", false, "serve /debug/pprof on the administration ports")
@@ -80,13 +80,13 @@ func dev(ctx context.Context, out io.Writer, cfg router.DevConfig) error {
 		}
 		return err
 	}
-	introduce(out, d, cfg, time.Since(began))
+	printBanner(out, d, cfg, time.Since(began))
 	return d.Run(ctx)
 }
 
 // printBanner prints the startup message of "dev", with the routers' addresses and example commands.
-func introduce(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Duration) {
-	fmt.Fprintf(out, "wamp-router %s: %s, ready after %d ms\n\n", cfg.Version, count(len(d.Routers), "router"), took.Milliseconds())
+func printBanner(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Duration) {
+	fmt.Fprintf(out, "wamp-router %s: %s, ready after %d ms\n\n", cfg.Version, pluralize(len(d.Routers), "router"), took.Milliseconds())
 	fmt.Fprintf(out, "  %-8s %-29s %-24s %s\n", "router", "WebSocket", "RawSocket", "administration")
 	for _, r := range d.Routers {
 		fmt.Fprintf(out, "  %-8s ws://%-24s tcp://%-18s http://%s\n", r.State().Replica, r.Address()+"/ws", r.Address(), r.AdminAddress())
@@ -97,7 +97,7 @@ func introduce(out io.Writer, d *router.Dev, cfg router.DevConfig, took time.Dur
 	if len(cfg.Documents) == 0 {
 		fmt.Fprintln(out, "Realm realm1 is open to everyone; serve your own with -f FILE.")
 	} else {
-		realms := count(len(first.Realms()), "realm")
+		realms := pluralize(len(first.Realms()), "realm")
 		if len(first.Realms()) > 0 {
 			realms += " (" + strings.Join(first.Realms(), ", ") + ")"
 		}
@@ -155,7 +155,7 @@ func ignoredSettings(cluster *v1alpha1.WampCluster) []string {
 	return ignored
 }
 
-func count(n int, of string) string {
+func pluralize(n int, of string) string {
 	if n == 1 {
 		return "1 " + of
 	}

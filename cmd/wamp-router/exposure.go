@@ -45,17 +45,17 @@ func acceptsTickets(realm *v1alpha1.WampRealmSpec) bool {
 }
 
 // replicaCountWarnings returns a warning if the peers file and the WampCluster specify different numbers of routers.
-func countWarnings(peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
+func replicaCountWarnings(peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
 	if peers.Replicas == 0 || docs.Cluster == nil || *docs.Cluster.Spec.Replicas == peers.Replicas {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s has %s and WampCluster %s has %d, so routers disagree on what a majority is: set replicas to the same number in both",
-		v1alpha1.RouterPeersFile, count(int(peers.Replicas), "router"), docs.Cluster.Name, *docs.Cluster.Spec.Replicas)}
+		v1alpha1.RouterPeersFile, pluralize(int(peers.Replicas), "router"), docs.Cluster.Name, *docs.Cluster.Spec.Replicas)}
 }
 
 // ordinalWarnings returns a warning if the ordinal in this router's name is not below the replica count. Such a router never
 // counts towards a majority.
-func numberWarnings(cfg *v1alpha1.RouterConfiguration, peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
+func ordinalWarnings(cfg *v1alpha1.RouterConfiguration, peers *v1alpha1.RouterPeers, docs *config.Documents) []string {
 	if cfg.Cluster == nil || docs.Cluster == nil || docs.Cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 // hangingCallNotes returns a note for each shared procedure without failover or a timeout. If a callee's node is lost, its
 // open calls hang until the keep-alive ends its session. This is not a warning, because callees on unreliable networks
 // depend on that delay.
-func hangingCalls(docs *config.Documents) (notes []string) {
+func hangingCallNotes(docs *config.Documents) (notes []string) {
 	index := services.NewIndex(docs.Services, nil, v1alpha1.PartitionAvailable)
 	for _, p := range docs.Procedures {
 		spec := &p.Spec

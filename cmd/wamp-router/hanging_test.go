@@ -46,7 +46,7 @@ func TestSamplesHaveNoCallsThatCanHang(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if notes := hangingCalls(docs); len(notes) > 0 {
+		if notes := hangingCallNotes(docs); len(notes) > 0 {
 			t.Errorf("config/samples/%s: %q", folder, notes)
 		}
 	}

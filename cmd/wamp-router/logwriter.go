@@ -13,7 +13,7 @@ const (
 	logWait       = 50 * time.Millisecond
 	logWaitPeriod = time.Second
 	// fastWriteLimit is how long writing a line may take without counting towards logWait.
-	promptWrite = time.Millisecond
+	fastWriteLimit = time.Millisecond
 	// logBacklog is the maximum number of bytes queued for a slow log consumer. Further lines are dropped.
 	logBacklog = 4 << 20
 	// logExitWait is how long the process waits at exit for queued log lines to be written.
@@ -100,9 +100,9 @@ func (w *logWriter) awaitLine() {
 		w.periodEnd = began.Add(logWaitPeriod)
 		w.waited = 0
 	}
-	w.awaitBacklog(max(promptWrite, logWait-w.waited))
+	w.awaitBacklog(max(fastWriteLimit, logWait-w.waited))
 	took := time.Since(began)
-	if took > promptWrite {
+	if took > fastWriteLimit {
 		w.waited += took
 	}
 }

@@ -43,7 +43,7 @@ func writeLines(w *logWriter, n int) (string, time.Duration) {
 // A crash can follow any line, so no line may wait in memory. That holds again after the reader has paused.
 func TestLinesAreWrittenAtOnceWhileTheReaderKeepsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		reader := &logReader{resumeAt: time.Now().Add(2 * logWait), delay: promptWrite / 2}
+		reader := &logReader{resumeAt: time.Now().Add(2 * logWait), delay: fastWriteLimit / 2}
 		w := reader.writer()
 		writeLines(w, 10)
 		w.finish(nil)
@@ -76,12 +76,12 @@ func TestPausedReaderGetsFourMiBAndTheNumberOfFurtherLines(t *testing.T) {
 }
 
 func TestSlowReaderDelaysLoggingOnlyForAMoment(t *testing.T) {
-	for _, delay := range []time.Duration{2 * promptWrite, logWait / 3, logWait - promptWrite, time.Second} {
+	for _, delay := range []time.Duration{2 * fastWriteLimit, logWait / 3, logWait - fastWriteLimit, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			reader := &logReader{delay: delay}
 			w := reader.writer()
 			want, took := writeLines(w, 1000)
-			if took > logWait+promptWrite {
+			if took > logWait+fastWriteLimit {
 				t.Errorf("with %v for each line, logging waited for %v", delay, took)
 			}
 			time.Sleep(time.Hour)

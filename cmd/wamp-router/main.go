@@ -93,12 +93,12 @@ func (f *logFlags) add(cmd *cobra.Command) {
 // logger returns the logger of a command that runs routers. From then on, standard error goes through f.out.
 func (f *logFlags) logger(cmd *cobra.Command, otherwise slog.Level) (*slog.Logger, error) {
 	level := otherwise
-	if text, from := orVariable(f.level, "--log-level", "WAMP_LOG_LEVEL"); text != "" {
+	if text, from := flagOrEnv(f.level, "--log-level", "WAMP_LOG_LEVEL"); text != "" {
 		if err := level.UnmarshalText([]byte(text)); err != nil {
 			return nil, fmt.Errorf("%s %q: write debug, info, warn or error", from, text)
 		}
 	}
-	format, from := orVariable(f.format, "--log-format", "WAMP_LOG_FORMAT")
+	format, from := flagOrEnv(f.format, "--log-format", "WAMP_LOG_FORMAT")
 	if format != "" && format != "text" && format != "json" {
 		return nil, fmt.Errorf("%s %q: write text or json", from, format)
 	}
@@ -133,7 +133,7 @@ func writeLast(stderr io.Writer, text string) {
 
 // flagOrEnv returns a flag's value or, if that is empty, the environment variable's value. from is the name of the flag or
 // variable used. The variable is for pods, whose arguments are fixed.
-func orVariable(value, flag, variable string) (text, from string) {
+func flagOrEnv(value, flag, variable string) (text, from string) {
 	if value != "" {
 		return value, flag
 	}

@@ -6,13 +6,13 @@ import (
 )
 
 // intRangeFlag is an integer flag with inclusive bounds. Its error message states the valid range.
-type number struct {
+type intRangeFlag struct {
 	value *int
-	least int
-	most  int
+	min   int
+	max   int
 }
 
-func (n number) String() string {
+func (n intRangeFlag) String() string {
 	if n.value == nil {
 		return ""
 	}
@@ -20,14 +20,14 @@ func (n number) String() string {
 }
 
 // Set implements pflag.Value.
-func (n number) Set(text string) error {
+func (n intRangeFlag) Set(text string) error {
 	v, err := strconv.Atoi(text)
-	if err != nil || v < n.least || v > n.most {
-		return fmt.Errorf("write a whole number from %d to %d", n.least, n.most)
+	if err != nil || v < n.min || v > n.max {
+		return fmt.Errorf("write a whole number from %d to %d", n.min, n.max)
 	}
 	*n.value = v
 	return nil
 }
 
 // Type returns the placeholder for the flag's value in the help.
-func (number) Type() string { return "number" }
+func (intRangeFlag) Type() string { return "number" }

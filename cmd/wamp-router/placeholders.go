@@ -9,7 +9,7 @@ import (
 
 // placeholderNotes returns a note for each URI placeholder, such as {authid}, that is misspelled, misplaced, or may not work
 // for some tokens. These are not warnings, because the manifest may be right: braces are valid in a URI.
-func idlePlaceholders(docs *config.Documents) (notes []string) {
+func placeholderNotes(docs *config.Documents) (notes []string) {
 	add := func(kind, name string, object any) {
 		for _, found := range ownuris.Notes(object) {
 			notes = append(notes, fmt.Sprintf("%s %s: %s: %s", kind, name, found.Field, found.Text))

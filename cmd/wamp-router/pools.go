@@ -47,7 +47,7 @@ func poolNotes(docs *config.Documents) (notes []string) {
 // Without scalesToZero, it checks only pools that want no standbys and have a hold above the default.
 func coldStartNote(spec *v1alpha1.WampProcedureSpec) string {
 	holds := spec.Hold != nil && spec.Hold.Duration > 0
-	startsCold := view.NeedsNoCallee(spec) || holds && view.Wanted(spec) == 1 && spec.Hold.Duration > v1alpha1.DefaultServiceHold
+	startsCold := view.NeedsNoCallee(spec) || holds && view.WantedCallees(spec) == 1 && spec.Hold.Duration > v1alpha1.DefaultServiceHold
 	switch {
 	case !startsCold:
 	case !holds:

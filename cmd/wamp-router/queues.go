@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	sayQueueMissing = "with a concurrency limit and a timeout, an overload can make all calls time out: add queue: {}"
-	sayQueueIdle    = "queue has no effect unless the callees register with the option concurrency: add concurrency"
+	noteQueueMissing = "with a concurrency limit and a timeout, an overload can make all calls time out: add queue: {}"
+	noteQueueUnused  = "queue has no effect unless the callees register with the option concurrency: add concurrency"
 )
 
 // queueNotes returns a note for each resource that has a concurrency limit and a timeout but no queue, or a queue but no
@@ -26,9 +26,9 @@ func queueNotes(docs *config.Documents) (notes []string) {
 		}
 		switch limited := isLimited(index, &spec); {
 		case limited && lacksQueue(&spec):
-			notes = append(notes, fmt.Sprintf("WampProcedure %s: %s", p.Name, sayQueueMissing))
+			notes = append(notes, fmt.Sprintf("WampProcedure %s: %s", p.Name, noteQueueMissing))
 		case !limited && p.Spec.Queue != nil && spec.HTTP == nil: // an HTTP service has a default concurrency limit
-			notes = append(notes, fmt.Sprintf("WampProcedure %s: %s", p.Name, sayQueueIdle))
+			notes = append(notes, fmt.Sprintf("WampProcedure %s: %s", p.Name, noteQueueUnused))
 		}
 	}
 	for _, service := range docs.Services {
@@ -49,13 +49,13 @@ func serviceQueueNotes(index *services.Index, service *v1alpha1.WampServiceSpec)
 		anyLimited = anyLimited || limited
 		switch {
 		case limited && lacksQueue(&spec):
-			notes = append(notes, sayQueueMissing)
+			notes = append(notes, noteQueueMissing)
 		case !limited && entry.Queue != nil:
-			notes = append(notes, sayQueueIdle)
+			notes = append(notes, noteQueueUnused)
 		}
 	}
 	if service.Queue != nil && !anyLimited {
-		notes = append(notes, sayQueueIdle)
+		notes = append(notes, noteQueueUnused)
 	}
 	slices.Sort(notes)
 	return slices.Compact(notes)

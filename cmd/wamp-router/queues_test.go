@@ -20,24 +20,24 @@ spec: {clusterRef: {name: wamp}, realm: realm1, invoke: roundrobin, %s}
 		return fmt.Sprintf(document, "WampService", "procedures: [{uri: com.example., match: prefix}, {uri: com.example.slow, "+entry+"}], "+fields)
 	}
 	for _, test := range []struct{ documents, want string }{
-		{procedure("concurrency: 1, timeout: 5s"), sayQueueMissing},
+		{procedure("concurrency: 1, timeout: 5s"), noteQueueMissing},
 		{procedure("concurrency: 1, timeout: 5s, queue: {}"), ""},
 		{procedure("concurrency: 1"), ""},
 		{procedure("timeout: 5s"), ""},
-		{procedure("queue: {timeout: 1s}"), sayQueueIdle},
-		{service("instanceConcurrency: 1, timeout: 5s", ""), sayQueueMissing},
-		{service("timeout: 5s", "concurrency: 1"), sayQueueMissing},
+		{procedure("queue: {timeout: 1s}"), noteQueueUnused},
+		{service("instanceConcurrency: 1, timeout: 5s", ""), noteQueueMissing},
+		{service("timeout: 5s", "concurrency: 1"), noteQueueMissing},
 		{service("timeout: 5s, queue: {}", "concurrency: 1"), ""},
-		{service("queue: {}", ""), sayQueueIdle},
+		{service("queue: {}", ""), noteQueueUnused},
 		{service("instanceConcurrency: 1, queue: {}", "exempt: true"), ""},
-		{service("instanceConcurrency: 1", "exempt: true, queue: {}"), sayQueueIdle},
-		{service("concurrency: 1", "") + procedure("timeout: 5s"), sayQueueMissing},
+		{service("instanceConcurrency: 1", "exempt: true, queue: {}"), noteQueueUnused},
+		{service("concurrency: 1", "") + procedure("timeout: 5s"), noteQueueMissing},
 		{service("concurrency: 1", "") + procedure("queue: {}"), ""},
 	} {
 		var out strings.Builder
 		err := run(t.Context(), &out, "check", "--strict", "-f", file(t, "pay.yaml", realm+test.documents))
 		got := ""
-		for _, note := range []string{sayQueueMissing, sayQueueIdle} {
+		for _, note := range []string{noteQueueMissing, noteQueueUnused} {
 			got += strings.Repeat(note, strings.Count(out.String(), note))
 		}
 		if err != nil || got != test.want {

@@ -80,7 +80,7 @@ func logWarnings(log *slog.Logger, file string, cfg *v1alpha1.RouterConfiguratio
 	// Skip the comparison for routers with ordinals, such as the operator's. Scaling them changes the replica counts in the
 	// peers file and the WampCluster one after the other.
 	if err == nil && peers.NamePrefix == "" {
-		warnings = append(warnings, countWarnings(peers, docs)...)
+		warnings = append(warnings, replicaCountWarnings(peers, docs)...)
 	}
 	for _, warning := range warnings {
 		log.Warn(warning)
@@ -91,12 +91,12 @@ func logWarnings(log *slog.Logger, file string, cfg *v1alpha1.RouterConfiguratio
 }
 
 // memoryLimitInterval is how often the container's memory limit is reread, because a running pod can be resized.
-const limitEvery = time.Minute
+const memoryLimitInterval = time.Minute
 
 // boundMemory sets Go's soft memory limit to 90 % of the container's limit, so that a router is not OOM-killed for memory
 // that the GC could free. It does nothing if the container has no limit or GOMEMLIMIT is set.
 func boundMemory(ctx context.Context, log *slog.Logger) {
-	limit, err := memlimit.Set(memlimit.WithRefreshInterval(ctx, limitEvery))
+	limit, err := memlimit.Set(memlimit.WithRefreshInterval(ctx, memoryLimitInterval))
 	switch {
 	case err != nil:
 		log.Debug("the memory limit of the container is not known", "error", err)

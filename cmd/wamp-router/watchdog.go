@@ -16,7 +16,7 @@ const (
 	blockedAfter = 30 * time.Second
 	// watchdogInterval is the time between the watchdog's checks. It is not a multiple of the router's other intervals, so
 	// that the checks do not always coincide with periodic work.
-	blockCheck = 97 * time.Millisecond
+	watchdogInterval = 97 * time.Millisecond
 	// exitBlocked is the exit status of a deadlocked router. The Go runtime uses the same status for a panic or deadlock.
 	exitBlocked = 2
 )
@@ -45,13 +45,13 @@ func awaitBlock(ctx context.Context, sinceLastStep func() time.Duration, isIdle 
 		select {
 		case <-ctx.Done():
 			return false
-		case <-time.After(blockCheck):
+		case <-time.After(watchdogInterval):
 		}
 		switch {
-		case sinceLastStep() < idle+blockCheck: // a new step has begun since idle was last reset
+		case sinceLastStep() < idle+watchdogInterval: // a new step has begun since idle was last reset
 			idle = 0
 		case isIdle():
-			idle += blockCheck
+			idle += watchdogInterval
 		}
 	}
 	return true

@@ -23,11 +23,11 @@ func TestOnlyAnIdleProcessWithoutStepsIsBlocked(t *testing.T) {
 		blockedAt     time.Duration
 	}{
 		"blocked":                {oneStep, always, 30 * time.Second},
-		"blocked beside work":    {oneStep, func(age time.Duration) bool { return age/blockCheck%2 == 0 }, time.Minute},
+		"blocked beside work":    {oneStep, func(age time.Duration) bool { return age/watchdogInterval%2 == 0 }, time.Minute},
 		"a long or starved step": {oneStep, func(time.Duration) bool { return false }, never},
 		"healthy":                {func(age time.Duration) time.Duration { return age % (20 * time.Millisecond) }, always, never},
 		"stalls that end":        {func(age time.Duration) time.Duration { return age % (29 * time.Second) }, always, never},
-		"paused again and again": {func(age time.Duration) time.Duration { return age / blockCheck % 2 * time.Hour }, always, never},
+		"paused again and again": {func(age time.Duration) time.Duration { return age / watchdogInterval % 2 * time.Hour }, always, never},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), never)

@@ -18,8 +18,8 @@ var devAdmin = []string{"127.0.0.1:8081", "127.0.0.1:8091", "127.0.0.1:8101"}
 
 // routers returns a client for the admin addresses from the flags, the environment or the saved context. The caller must
 // close it.
-func (p *chooser) routers(cmd *cobra.Command) (*routers.Standalone, error) {
-	at, err := p.chosen(cmd)
+func (p *globalOptions) routers(cmd *cobra.Command) (*routers.Standalone, error) {
+	at, err := p.resolveTarget(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -30,17 +30,17 @@ func (p *chooser) routers(cmd *cobra.Command) (*routers.Standalone, error) {
 }
 
 // readCluster reads the state of the routers, without undeclared procedures. The caller must close the readers.
-func (p *chooser) look(cmd *cobra.Command) (*routers.Cluster, routers.Readers, error) {
-	return p.lookAt(cmd, view.Selection{})
+func (p *globalOptions) readCluster(cmd *cobra.Command) (*routers.Cluster, routers.Readers, error) {
+	return p.readClusterWith(cmd, view.Selection{})
 }
 
 // readClusterWith is like readCluster, but also reads the undeclared procedures that match selection.
-func (p *chooser) lookAt(cmd *cobra.Command, selection view.Selection) (*routers.Cluster, routers.Readers, error) {
+func (p *globalOptions) readClusterWith(cmd *cobra.Command, selection view.Selection) (*routers.Cluster, routers.Readers, error) {
 	all, err := p.routers(cmd)
 	if err != nil {
 		return nil, nil, err
 	}
-	c, readers, err := all.Look(cmd.Context(), selection)
+	c, readers, err := all.ReadCluster(cmd.Context(), selection)
 	if err != nil {
 		all.Close()
 		return nil, nil, &verbs.UnreachableError{Err: err}
@@ -48,7 +48,7 @@ func (p *chooser) lookAt(cmd *cobra.Command, selection view.Selection) (*routers
 	return c, readers, nil
 }
 
-func statusCommand(p *chooser) *cobra.Command {
+func statusCommand(p *globalOptions) *cobra.Command {
 	var output inspect.Output
 	var check inspect.Check
 	cmd := &cobra.Command{
@@ -67,7 +67,7 @@ service, and whether the callee lists of the routers are the same. It reads the 
   wamp status --admin router-0:9090,router-1:9090,router-2:9090 --admin-token-file admin-token`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, readers, err := p.look(cmd)
+			c, readers, err := p.readCluster(cmd)
 			if err != nil {
 				return err
 			}
@@ -76,7 +76,7 @@ service, and whether the callee lists of the routers are the same. It reads the 
 			if err := output.Print(cmd.OutOrStdout(), status); err != nil {
 				return err
 			}
-			return check.Verdict(status)
+			return check.Err(status)
 		},
 	}
 	output.Flag(cmd)
@@ -84,7 +84,7 @@ service, and whether the callee lists of the routers are the same. It reads the 
 	return cmd
 }
 
-func eventsCommand(p *chooser) *cobra.Command {
+func eventsCommand(p *globalOptions) *cobra.Command {
 	var events inspect.Events
 	cmd := &cobra.Command{
 		Use:     "events [NAME]",
@@ -96,18 +96,18 @@ func eventsCommand(p *chooser) *cobra.Command {
 				return err
 			}
 			defer all.Close()
-			_, readers, err := all.Outline(cmd.Context())
+			_, readers, err := all.Discover(cmd.Context())
 			if err != nil {
 				return &verbs.UnreachableError{Err: err}
 			}
-			return events.Print(cmd, readers, p.flagged.Realm, strings.Join(args, ""), time.Now())
+			return events.Print(cmd, readers, p.fromFlags.Realm, strings.Join(args, ""), time.Now())
 		},
 	}
 	events.Describe(cmd)
 	return cmd
 }
 
-func calleesCommand(p *chooser) *cobra.Command {
+func calleesCommand(p *globalOptions) *cobra.Command {
 	var output inspect.Output
 	var pattern inspect.Pattern
 	cmd := &cobra.Command{
@@ -121,12 +121,12 @@ func calleesCommand(p *chooser) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c, readers, err := p.look(cmd)
+			c, readers, err := p.readCluster(cmd)
 			if err != nil {
 				return err
 			}
 			defer readers.Close()
-			callees, err := inspect.Callees(cmd.Context(), c, readers, p.flagged.Realm, args[0], match, time.Now())
+			callees, err := inspect.Callees(cmd.Context(), c, readers, p.fromFlags.Realm, args[0], match, time.Now())
 			if err != nil {
 				return err
 			}
@@ -138,7 +138,7 @@ func calleesCommand(p *chooser) *cobra.Command {
 	return cmd
 }
 
-func callsCommand(p *chooser) *cobra.Command {
+func callsCommand(p *globalOptions) *cobra.Command {
 	var calls inspect.Calls
 	cmd := &cobra.Command{
 		Use:     "calls [TEXT]",
@@ -150,11 +150,11 @@ func callsCommand(p *chooser) *cobra.Command {
 				return err
 			}
 			defer all.Close()
-			_, readers, err := all.Outline(cmd.Context())
+			_, readers, err := all.Discover(cmd.Context())
 			if err != nil {
 				return &verbs.UnreachableError{Err: err}
 			}
-			return calls.Print(cmd, readers, p.flagged.Realm, strings.Join(args, ""), time.Now())
+			return calls.Print(cmd, readers, p.fromFlags.Realm, strings.Join(args, ""), time.Now())
 		},
 	}
 	calls.Describe(cmd)

@@ -11,28 +11,28 @@ import (
 )
 
 // addCompletions adds the shell completions that read names of realms, procedures and services from the admin ports.
-func (p *chooser) addCompletions(root *cobra.Command) {
-	verbs.CompleteFlagWith(root, "realm", p.fromRouters(realmNames))
+func (p *globalOptions) addCompletions(root *cobra.Command) {
+	verbs.CompleteFlagWith(root, "realm", p.completeFromRouters(realmNames))
 	for _, cmd := range root.Commands() {
 		switch cmd.Name() {
 		case "callees", "events":
-			cmd.ValidArgsFunction = verbs.FirstArgument(p.fromRouters(procedureNames, serviceNames))
+			cmd.ValidArgsFunction = verbs.FirstArgument(p.completeFromRouters(procedureNames, serviceNames))
 		case "calls", "top":
-			cmd.ValidArgsFunction = verbs.FirstArgument(p.fromRouters(procedureNames))
+			cmd.ValidArgsFunction = verbs.FirstArgument(p.completeFromRouters(procedureNames))
 		case "switchover":
-			verbs.CompleteFlagWith(cmd, "service", p.fromRouters(serviceNames))
+			verbs.CompleteFlagWith(cmd, "service", p.completeFromRouters(serviceNames))
 		}
 	}
 }
 
 // completeFromRouters returns a completion function that reads the routers' state and offers the names that finders extract
 // from it.
-func (p *chooser) fromRouters(finders ...func(*routers.Cluster) []string) cobra.CompletionFunc {
+func (p *globalOptions) completeFromRouters(finders ...func(*routers.Cluster) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(cmd.Context(), verbs.CompletionTimeout)
 		defer cancel()
 		cmd.SetContext(ctx)
-		c, readers, err := p.lookAt(cmd, routers.Suggestions(word))
+		c, readers, err := p.readClusterWith(cmd, routers.Suggestions(word))
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}

@@ -22,8 +22,8 @@ import (
 
 // contexts is the content of contexts.yaml: named connection settings, similar to the contexts of a kubeconfig.
 type contexts struct {
-	Current  string                      `yaml:"current,omitempty"`
-	Contexts map[string]connection.Place `yaml:"contexts"`
+	Current  string                       `yaml:"current,omitempty"`
+	Contexts map[string]connection.Target `yaml:"contexts"`
 
 	// unknown holds a warning for each unknown key in the file. Such keys are not an error, because a later release may
 	// write them.
@@ -32,7 +32,7 @@ type contexts struct {
 
 // contextsPath returns the path of the contexts file: $WAMP_CONFIG, or wamp/contexts.yaml in the user's configuration
 // directory.
-func file() (string, error) {
+func contextsPath() (string, error) {
 	if path := os.Getenv("WAMP_CONFIG"); path != "" {
 		return path, nil
 	}
@@ -44,9 +44,9 @@ func file() (string, error) {
 }
 
 // loadContexts reads the contexts file. A missing file is treated as empty.
-func load() (*contexts, error) {
+func loadContexts() (*contexts, error) {
 	c := &contexts{}
-	path, err := file()
+	path, err := contextsPath()
 	if err != nil {
 		// Without a home directory, as in a container, there are no saved contexts.
 		if os.Getenv("HOME") == "" {
@@ -91,7 +91,7 @@ func (c *contexts) warnOfUnknownKeys(cmd *cobra.Command) {
 }
 
 func (c *contexts) save() error {
-	path, err := file()
+	path, err := contextsPath()
 	if err != nil {
 		return err
 	}
@@ -101,10 +101,10 @@ func (c *contexts) save() error {
 	}
 	// If path is a symbolic link, replace its target. If that fails, as in a read-only directory, replace the link itself.
 	target, err := filepath.EvalSymlinks(path)
-	if err == nil && isRegular(target) && write(target, text) == nil {
+	if err == nil && isRegular(target) && writePrivateFile(target, text) == nil {
 		return nil
 	}
-	return write(path, text)
+	return writePrivateFile(path, text)
 }
 
 func isRegular(path string) bool {
@@ -113,7 +113,7 @@ func isRegular(path string) bool {
 }
 
 // writePrivateFile atomically replaces the file at path, and makes it readable only by its owner.
-func write(path string, content []byte) error {
+func writePrivateFile(path string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func write(path string, content []byte) error {
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
-func contextCommand(p *chooser) *cobra.Command {
+func contextCommand(p *globalOptions) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "context",
 		Short: "List or change saved addresses and log-ins",
@@ -142,17 +142,17 @@ Contexts are stored in wamp/contexts.yaml in your configuration folder, or in th
 WAMP_CONFIG names.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			saved, err := load()
+			saved, err := loadContexts()
 			if err != nil {
 				return err
 			}
 			saved.warnOfUnknownKeys(cmd)
 			for _, name := range slices.Sorted(maps.Keys(saved.Contexts)) {
-				at, mark := saved.Contexts[name].Over(connection.Place{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm, Method: "anonymous"}), " "
+				target, mark := saved.Contexts[name].WithDefaults(connection.Target{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm, Method: "anonymous"}), " "
 				if name == saved.Current {
 					mark = "*"
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "%s %-12s  %s  %s  %s\n", mark, name, withoutPasswords(at.Addresses), at.Realm, strings.TrimSpace(at.Method+" "+at.AuthID))
+				fmt.Fprintf(cmd.OutOrStdout(), "%s %-12s  %s  %s  %s\n", mark, name, withoutPasswords(target.Addresses), target.Realm, strings.TrimSpace(target.Method+" "+target.AuthID))
 			}
 			return nil
 		},
@@ -171,7 +171,7 @@ func withoutPasswords(addresses []string) string {
 	return strings.Join(all, ",")
 }
 
-func setCommand(p *chooser) *cobra.Command {
+func setCommand(p *globalOptions) *cobra.Command {
 	return &cobra.Command{
 		Use:   "set NAME",
 		Short: "Save the connection flags as a context, and make it the current one",
@@ -188,34 +188,34 @@ file that only you may read.`,
 			if !validName.MatchString(name) {
 				return fmt.Errorf("%q is no name for a context: write letters, digits, dots, dashes and underscores", name)
 			}
-			saved, err := load()
+			saved, err := loadContexts()
 			if err != nil {
 				return err
 			}
 			saved.warnOfUnknownKeys(cmd)
 			before := saved.Contexts[name]
-			at := p.flagged.Over(withFilesFound(before))
-			if at.SecretFile, err = secretFile(cmd, name, p.flagged, before, at); err != nil {
+			target := p.fromFlags.WithDefaults(withResolvedPaths(before))
+			if target.SecretFile, err = secretFile(cmd, name, p.fromFlags, before, target); err != nil {
 				return err
 			}
-			if err := makeAbsolute(&at); err != nil {
+			if err := makeAbsolute(&target); err != nil {
 				return err
 			}
-			if _, err := at.Login(p.ask(cmd, at.AuthID)); err != nil {
+			if _, err := target.Login(p.secretPrompt(cmd, target.AuthID)); err != nil {
 				return err
 			}
 			if saved.Contexts == nil {
-				saved.Contexts = map[string]connection.Place{}
+				saved.Contexts = map[string]connection.Target{}
 			}
-			saved.Contexts[name], saved.Current = at, name
+			saved.Contexts[name], saved.Current = target, name
 			return saved.save()
 		},
 	}
 }
 
 // makeAbsolute makes all file paths of a target absolute, so that they work from any directory.
-func makeAbsolute(at *connection.Place) error {
-	for _, path := range at.Files() {
+func makeAbsolute(target *connection.Target) error {
+	for _, path := range target.Files() {
 		if *path == "" {
 			continue
 		}
@@ -230,12 +230,12 @@ func makeAbsolute(at *connection.Place) error {
 
 // withResolvedPaths resolves a saved context's relative paths against the directory of the contexts file. A path that does
 // not exist there stays relative to the working directory.
-func withFilesFound(at connection.Place) connection.Place {
-	contexts, err := file()
+func withResolvedPaths(target connection.Target) connection.Target {
+	contexts, err := contextsPath()
 	if err != nil {
-		return at
+		return target
 	}
-	for _, path := range at.Files() {
+	for _, path := range target.Files() {
 		if *path == "" || filepath.IsAbs(*path) {
 			continue
 		}
@@ -244,28 +244,28 @@ func withFilesFound(at connection.Place) connection.Place {
 			*path = beside
 		}
 	}
-	return at
+	return target
 }
 
 // secretFile returns the path of the secret file to save in a context, or "" if the method needs no secret. For a new log-in
 // without --secret-file, it reads the secret from the terminal or standard input and writes the file.
-func secretFile(cmd *cobra.Command, name string, flags, before, at connection.Place) (string, error) {
+func secretFile(cmd *cobra.Command, name string, flags, before, target connection.Target) (string, error) {
 	switch {
-	case at.Method == "" || at.Method == "anonymous" || at.Method == "tls":
+	case target.Method == "" || target.Method == "anonymous" || target.Method == "tls":
 		return "", nil
 	case flags.SecretFile != "":
 		return filepath.Abs(flags.SecretFile)
-	case before.SecretFile != "" && before.Method == at.Method && before.AuthID == at.AuthID:
+	case before.SecretFile != "" && before.Method == target.Method && before.AuthID == target.AuthID:
 		// Only warn. Reading a new secret from standard input could consume the input of a calling script.
 		if flags.Method != "" || flags.AuthID != "" {
-			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the saved secret stays; to change it, edit %s or pass --secret-file\n", at.SecretFile)
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the saved secret stays; to change it, edit %s or pass --secret-file\n", target.SecretFile)
 		}
-		return at.SecretFile, nil
+		return target.SecretFile, nil
 	}
 	var secret string
 	var err error
-	if connection.Terminal(cmd) {
-		secret, err = connection.Typed(cmd, at.AuthID)
+	if connection.StdinIsTerminal(cmd) {
+		secret, err = connection.PromptForSecret(cmd, target.AuthID)
 	} else {
 		secret, err = connection.FirstLine(cmd)
 	}
@@ -273,21 +273,21 @@ func secretFile(cmd *cobra.Command, name string, flags, before, at connection.Pl
 		return "", err
 	}
 	// An invalid log-in must not replace the saved secret.
-	login := connection.Place{Method: at.Method, AuthID: at.AuthID}
+	login := connection.Target{Method: target.Method, AuthID: target.AuthID}
 	if _, err := login.Login(func() (string, error) { return secret, nil }); err != nil {
 		return "", err
 	}
-	path, err := ownSecret(name)
+	path, err := managedSecretPath(name)
 	if err != nil {
 		return "", err
 	}
-	return path, write(path, []byte(secret+"\n"))
+	return path, writePrivateFile(path, []byte(secret+"\n"))
 }
 
 // managedSecretPath returns the path at which "context set" stores the secret of a context. The path is absolute, so it can
 // be compared with the context's SecretFile.
-func ownSecret(name string) (string, error) {
-	contexts, err := file()
+func managedSecretPath(name string) (string, error) {
+	contexts, err := contextsPath()
 	if err != nil {
 		return "", err
 	}
@@ -298,7 +298,7 @@ func useCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "use NAME", Short: "Make a context the current one", Args: cobra.ExactArgs(1), ValidArgsFunction: verbs.FirstArgument(completeContexts),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return change(cmd, args[0], func(saved *contexts) error {
+			return updateContexts(cmd, args[0], func(saved *contexts) error {
 				saved.Current = args[0]
 				return nil
 			})
@@ -310,13 +310,13 @@ func removeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Delete a context and its secret", Args: cobra.ExactArgs(1), ValidArgsFunction: verbs.FirstArgument(completeContexts),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return change(cmd, args[0], func(saved *contexts) error {
+			return updateContexts(cmd, args[0], func(saved *contexts) error {
 				if saved.Current == args[0] {
 					saved.Current = ""
 				}
-				at := saved.Contexts[args[0]]
+				target := saved.Contexts[args[0]]
 				delete(saved.Contexts, args[0])
-				return saved.removeSecret(cmd, args[0], at)
+				return saved.removeSecret(cmd, args[0], target)
 			})
 		},
 	}
@@ -324,8 +324,8 @@ func removeCommand() *cobra.Command {
 
 // removeSecret deletes the secret file that "context set" wrote for a removed context, even if the context has since changed
 // its log-in. The file stays if another context uses it.
-func (c *contexts) removeSecret(cmd *cobra.Command, name string, removed connection.Place) error {
-	path, err := ownSecret(name)
+func (c *contexts) removeSecret(cmd *cobra.Command, name string, removed connection.Target) error {
+	path, err := managedSecretPath(name)
 	if err != nil {
 		return err
 	}
@@ -348,21 +348,21 @@ func (c *contexts) removeSecret(cmd *cobra.Command, name string, removed connect
 }
 
 // usesFile reports whether any file path of a saved context refers to the same file as path.
-func usesFile(at connection.Place, path string) bool {
+func usesFile(target connection.Target, path string) bool {
 	wanted, err := os.Stat(path)
 	if err != nil {
 		return false
 	}
-	at = withFilesFound(at)
-	return slices.ContainsFunc(at.Files(), func(name *string) bool {
+	target = withResolvedPaths(target)
+	return slices.ContainsFunc(target.Files(), func(name *string) bool {
 		used, err := os.Stat(*name)
 		return err == nil && os.SameFile(used, wanted)
 	})
 }
 
 // updateContexts loads the contexts file, applies edit and saves the result. It fails if no context is called name.
-func change(cmd *cobra.Command, name string, how func(*contexts) error) error {
-	saved, err := load()
+func updateContexts(cmd *cobra.Command, name string, edit func(*contexts) error) error {
+	saved, err := loadContexts()
 	if err != nil {
 		return err
 	}
@@ -370,14 +370,14 @@ func change(cmd *cobra.Command, name string, how func(*contexts) error) error {
 	if _, ok := saved.Contexts[name]; !ok {
 		return fmt.Errorf("there is no context %q: wamp context lists them", name)
 	}
-	if err := how(saved); err != nil {
+	if err := edit(saved); err != nil {
 		return err
 	}
 	return saved.save()
 }
 
 func completeContexts(_ *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	saved, err := load()
+	saved, err := loadContexts()
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}

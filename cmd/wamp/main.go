@@ -26,7 +26,7 @@ func run(args []string, in io.Reader, out, errors io.Writer) int {
 	root.SetErr(errors)
 	err := root.ExecuteContext(ctx)
 	if err != nil && ctx.Err() == nil {
-		fmt.Fprintln(errors, "wamp:", verbs.Explained(err))
+		fmt.Fprintln(errors, "wamp:", verbs.FormatError(err))
 	}
 	return verbs.ExitCode(err)
 }

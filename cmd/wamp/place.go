@@ -17,27 +17,27 @@ import (
 
 // globalOptions holds the global flags, and resolves them with the environment and the saved context into a connection
 // target.
-type chooser struct {
-	context string
-	flagged connection.Place
-	pattern inspect.Pattern // the --pattern flag of "top"
+type globalOptions struct {
+	context   string
+	fromFlags connection.Target
+	pattern   inspect.Pattern // the --pattern flag of "top"
 
 	secret string // cached, so that the user is prompted only once
 	// warnOnce ensures that warnings about the contexts file are printed once, although a command may read the file several
 	// times.
-	warnings sync.Once
+	warnOnce sync.Once
 }
 
-func (p *chooser) flags(root *cobra.Command) {
+func (p *globalOptions) flags(root *cobra.Command) {
 	root.PersistentFlags().StringVar(&p.context, "context", os.Getenv("WAMP_CONTEXT"), "name of the context to use; see wamp context")
 	if err := root.RegisterFlagCompletionFunc("context", completeContexts); err != nil {
 		panic(err) // cannot happen: the flag has just been added
 	}
-	p.flagged.Flags(root)
+	p.fromFlags.Flags(root)
 	root.SetFlagErrorFunc(withoutAdminValue)
 	f := root.PersistentFlags()
-	f.StringSliceVar(&p.flagged.Admin, "admin", nil, "administration addresses of the routers, for status, events, callees, calls, top and ui; if unset, those of wamp-router dev")
-	f.StringVar(&p.flagged.AdminTokenFile, "admin-token-file", "", "file with the token of the administration ports")
+	f.StringSliceVar(&p.fromFlags.Admin, "admin", nil, "administration addresses of the routers, for status, events, callees, calls, top and ui; if unset, those of wamp-router dev")
+	f.StringVar(&p.fromFlags.AdminTokenFile, "admin-token-file", "", "file with the token of the administration ports")
 }
 
 // withoutAdminValue removes the flag's value from pflag's error for an invalid --admin, because the value may contain
@@ -51,18 +51,18 @@ func withoutAdminValue(_ *cobra.Command, err error) error {
 
 // resolveTarget merges the connection settings. Flags override the environment, which overrides the saved context. With
 // --context, the environment is ignored.
-func (p *chooser) chosen(cmd *cobra.Command) (connection.Place, error) {
+func (p *globalOptions) resolveTarget(cmd *cobra.Command) (connection.Target, error) {
 	saved, err := p.savedContext(cmd)
 	if err != nil {
-		return connection.Place{}, err
+		return connection.Target{}, err
 	}
-	out := p.flagged
+	out := p.fromFlags
 	if !cmd.Flags().Changed("context") {
-		variables, err := p.variables(saved)
+		variables, err := p.fromEnvironment(saved)
 		if err != nil {
-			return connection.Place{}, err
+			return connection.Target{}, err
 		}
-		out = out.Over(variables)
+		out = out.WithDefaults(variables)
 		// The environment defines the log-in, so do not mix in the context's authid.
 		if variables.Method != "" {
 			saved.AuthID = ""
@@ -71,33 +71,33 @@ func (p *chooser) chosen(cmd *cobra.Command) (connection.Place, error) {
 	if (out.Method != "" || out.AuthID != "") && out.SecretFile == "" {
 		saved.SecretFile = "" // the saved secret belongs to a different log-in
 	}
-	defaults := connection.Place{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm}
-	return out.Over(saved).Over(defaults), nil
+	defaults := connection.Target{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm}
+	return out.WithDefaults(saved).WithDefaults(defaults), nil
 }
 
 // savedContext returns the selected context, which is empty if there is none.
-func (p *chooser) savedContext(cmd *cobra.Command) (connection.Place, error) {
-	saved, err := load()
+func (p *globalOptions) savedContext(cmd *cobra.Command) (connection.Target, error) {
+	saved, err := loadContexts()
 	if err != nil {
-		return connection.Place{}, err
+		return connection.Target{}, err
 	}
-	p.warnings.Do(func() { saved.warnOfUnknownKeys(cmd) })
+	p.warnOnce.Do(func() { saved.warnOfUnknownKeys(cmd) })
 	name := cmp.Or(p.context, saved.Current)
 	selected, ok := saved.Contexts[name]
 	if !ok && name != "" {
-		return connection.Place{}, fmt.Errorf("there is no context %q: wamp context lists them", name)
+		return connection.Target{}, fmt.Errorf("there is no context %q: wamp context lists them", name)
 	}
-	return withFilesFound(selected), nil
+	return withResolvedPaths(selected), nil
 }
 
 // fromEnvironment returns the connection settings from the environment, without those that conflict with the log-in of the
 // flags or the saved context.
-func (p *chooser) variables(saved connection.Place) (connection.Place, error) {
+func (p *globalOptions) fromEnvironment(saved connection.Target) (connection.Target, error) {
 	variables, err := connection.FromEnvironment()
-	flagged := &p.flagged
+	flagged := &p.fromFlags
 	// The shell may hold a service's WAMP_* variables, whose secret must not be sent to the saved context's address.
 	// Likewise, the context's secret is not sent to a different router for which the environment defines a log-in.
-	elsewhere := variables.Method != "" && variables.IsApartFrom(&saved)
+	elsewhere := variables.Method != "" && variables.HasDisjointAddresses(&saved)
 	if saved.Method != "" && flagged.Method == "" && flagged.AuthID == "" && !elsewhere {
 		return variables.WithoutLogin(&saved), nil // err is only about the log-in, which is dropped
 	}
@@ -110,51 +110,51 @@ func (p *chooser) variables(saved connection.Place) (connection.Place, error) {
 
 // warnOfIgnoredLogin warns if the saved context's log-in overrides a different log-in in the environment. It stays silent if
 // the user chose explicitly, with --context, --method or --authid.
-func (p *chooser) warnOfIgnoredLogin(cmd *cobra.Command, at *connection.Place) {
-	if cmd.Flags().Changed("context") || p.flagged.Method != "" || p.flagged.AuthID != "" {
+func (p *globalOptions) warnOfIgnoredLogin(cmd *cobra.Command, target *connection.Target) {
+	if cmd.Flags().Changed("context") || p.fromFlags.Method != "" || p.fromFlags.AuthID != "" {
 		return
 	}
 	variables, _ := connection.FromEnvironment() // resolveTarget has already returned any relevant error
 	var ignored string
 	switch {
-	case variables.AuthID != "" && variables.AuthID != at.AuthID:
+	case variables.AuthID != "" && variables.AuthID != target.AuthID:
 		ignored = "WAMP_AUTHID"
-	case p.flagged.SecretFile == "" && variables.AuthID == "" && variables.SecretFile != "" && variables.SecretFile != at.SecretFile:
+	case p.fromFlags.SecretFile == "" && variables.AuthID == "" && variables.SecretFile != "" && variables.SecretFile != target.SecretFile:
 		ignored = "the secret in the environment"
 	default:
 		return
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "warning: ignoring %s, because the context has its own log-in (%s). Add --method to log in as the variables say.\n",
-		ignored, cmp.Or(at.AuthID, at.Method))
+		ignored, cmp.Or(target.AuthID, target.Method))
 }
 
 // connect implements clientcmd.Connect.
-func (p *chooser) connect(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error) {
-	at, err := p.chosen(cmd)
+func (p *globalOptions) connect(cmd *cobra.Command, configure func(*client.Config)) (*client.Client, error) {
+	target, err := p.resolveTarget(cmd)
 	if err != nil {
 		return nil, err
 	}
-	p.warnOfIgnoredLogin(cmd, &at)
-	cfg, err := at.Config(p.ask(cmd, at.AuthID))
+	p.warnOfIgnoredLogin(cmd, &target)
+	cfg, err := target.Config(p.secretPrompt(cmd, target.AuthID))
 	if err != nil {
 		return nil, err
 	}
 	if err := connection.UseProxy(&cfg); err != nil {
 		return nil, err
 	}
-	change(&cfg)
+	configure(&cfg)
 	c, err := connection.Dial(cmd, cfg)
-	if err != nil && len(p.flagged.Admin) > 0 && len(p.flagged.Addresses) == 0 {
+	if err != nil && len(p.fromFlags.Admin) > 0 && len(p.fromFlags.Addresses) == 0 {
 		return nil, fmt.Errorf("%w; this command connects as a client, so it needs --address and not --admin", err)
 	}
 	return c, err
 }
 
 // secretPrompt returns a function that prompts for the secret of authID on the terminal, and caches the answer.
-func (p *chooser) ask(cmd *cobra.Command, authID string) func() (string, error) {
+func (p *globalOptions) secretPrompt(cmd *cobra.Command, authID string) func() (string, error) {
 	return func() (secret string, err error) {
 		if p.secret == "" {
-			p.secret, err = connection.Typed(cmd, authID)
+			p.secret, err = connection.PromptForSecret(cmd, authID)
 		}
 		return p.secret, err
 	}

@@ -41,7 +41,7 @@ connection was lost during a call, which may have run, 4 timeout.`,
 		SilenceErrors: true,
 	}
 	root.SetVersionTemplate("{{.Version}}\n")
-	p := &chooser{}
+	p := &globalOptions{}
 	p.flags(root)
 	verbs.Add(root, "wamp", p.connect, p.watchCalls)
 	p.addTopFlags(root)

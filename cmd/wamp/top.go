@@ -19,14 +19,14 @@ import (
 // callWatch samples call statistics from the routers' admin ports. It implements clientcmd.CallWatch.
 type callWatch struct {
 	routers.Readers
-	cluster *routers.Cluster
-	realm   string             // empty for all realms
-	of      *view.ProcedureKey // nil for all procedures of the realm
-	window  render.TopWindow
+	cluster   *routers.Cluster
+	realm     string             // empty for all realms
+	procedure *view.ProcedureKey // nil for all procedures of the realm
+	window    render.TopWindow
 }
 
 // addTopFlags adds --pattern to the "top" command. watchCalls reads that flag.
-func (p *chooser) addTopFlags(root *cobra.Command) {
+func (p *globalOptions) addTopFlags(root *cobra.Command) {
 	for _, cmd := range root.Commands() {
 		if cmd.Name() == "top" {
 			p.pattern.Flag(cmd)
@@ -35,17 +35,17 @@ func (p *chooser) addTopFlags(root *cobra.Command) {
 }
 
 // watchCalls implements clientcmd.WatchCalls.
-func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, error) {
+func (p *globalOptions) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, error) {
 	match, err := p.pattern.Match()
 	if err != nil {
 		return nil, err
 	}
-	at, err := p.chosen(cmd)
+	at, err := p.resolveTarget(cmd)
 	// Do not try the default admin addresses: the router may be another WAMP implementation.
 	if err != nil || len(at.Admin) == 0 && uri == "" {
 		return nil, err
 	}
-	c, readers, err := p.look(cmd)
+	c, readers, err := p.readCluster(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, e
 	}
 	if uri != "" {
 		readers.Find(cmd.Context(), c, uri)
-		key, err := render.Choose(c, p.flagged.Realm, uri, match)
+		key, err := render.FindProcedure(c, p.fromFlags.Realm, uri, match)
 		if err == nil && !render.Declared(c, key) {
 			err = fmt.Errorf("%s is not declared, and routers count only the calls of declared procedures: create a WampProcedure for it", uri)
 		}
@@ -64,7 +64,7 @@ func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, e
 			readers.Close()
 			return nil, err
 		}
-		w.of = &key
+		w.procedure = &key
 	}
 	w.sample(cmd.Context())
 	return w, nil
@@ -72,17 +72,17 @@ func (p *chooser) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, e
 
 func (w *callWatch) sample(ctx context.Context) *render.Top {
 	now := &render.TopSample{At: time.Now()}
-	now.Figures, now.Trouble = w.Figures(ctx, w.of)
-	return w.window.Add(now, w.of)
+	now.Figures, now.Errors = w.Figures(ctx, w.procedure)
+	return w.window.Add(now, w.procedure)
 }
 
 // Next implements clientcmd.CallWatch.
 func (w *callWatch) Next(ctx context.Context) verbs.Table {
 	top := w.sample(ctx)
-	if w.of != nil {
-		top.NameInstances(w.Callees(ctx, w.cluster, *w.of))
+	if w.procedure != nil {
+		top.NameInstances(w.Callees(ctx, w.cluster, *w.procedure))
 	} else if w.realm != "" {
-		top.Only(w.realm)
+		top.FilterRealm(w.realm)
 	}
 	return top
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
-func uiCommand(p *chooser) *cobra.Command {
+func uiCommand(p *globalOptions) *cobra.Command {
 	var page inspect.Page
 	cmd := &cobra.Command{
 		Use:   "ui",
@@ -48,16 +48,16 @@ sees what you see. Ctrl-C ends it.`,
 
 // declarationsInterval is how often the web UI rereads the declared procedures and services. They are cached because there
 // may be many.
-const attachEvery = 10 * time.Second
+const declarationsInterval = 10 * time.Second
 
 // pageSource supplies the web UI with data from routers that run without Kubernetes. It implements ui.Source.
 type pageSource struct {
 	routers *routers.Standalone
 	cmd     *cobra.Command
 
-	mu       sync.Mutex
-	attached time.Time
-	served   ui.Cluster // cached cluster name and declarations
+	mu                 sync.Mutex
+	declarationsReadAt time.Time
+	cached             ui.Cluster // cached cluster name and declarations
 }
 
 var _ view.CommandSource = (*pageSource)(nil)
@@ -68,14 +68,14 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 	defer s.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Second) // a frozen router must not hold up the page
 	defer cancel()
-	c, readers, err := s.routers.Outline(ctx)
+	c, readers, err := s.routers.Discover(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if time.Since(s.attached) >= attachEvery {
-		s.attach(context.WithoutCancel(ctx), c, readers)
+	if time.Since(s.declarationsReadAt) >= declarationsInterval {
+		s.readDeclarations(context.WithoutCancel(ctx), c, readers)
 	}
-	out := s.served
+	out := s.cached
 	out.Replicas = int(c.Replicas())
 	for _, p := range c.StandaloneProblems() {
 		out.Problems = append(out.Problems, ui.Problem{Title: p.Title(), Text: p.Text})
@@ -86,16 +86,16 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 	return &out, nil
 }
 
-func (s *pageSource) attach(ctx context.Context, c *routers.Cluster, readers routers.Readers) {
+func (s *pageSource) readDeclarations(ctx context.Context, c *routers.Cluster, readers routers.Readers) {
 	answering := routers.Readers{}
 	for name, reader := range readers {
-		if c.Trouble[name] == "" {
+		if c.Errors[name] == "" {
 			answering[name] = reader
 		}
 	}
-	answering.Attach(ctx, c)
-	s.attached = time.Now()
-	s.served = ui.Cluster{Name: cmp.Or(c.Object.Name, "wamp"), Declared: render.Declarations(c), Known: c.Partial == ""}
+	answering.ReadDeclarations(ctx, c)
+	s.declarationsReadAt = time.Now()
+	s.cached = ui.Cluster{Name: cmp.Or(c.Object.Name, "wamp"), Declared: render.Declarations(c), Known: c.IncompleteReason == ""}
 }
 
 // CommandLine returns the first words of the command line that runs verb on these routers, or nil for an unsupported verb.

@@ -51,13 +51,13 @@ func (r *Resolver) Source(kind string, all Lister, extra func(context.Context, r
 				wake(extra(ctx, change)...)
 			}
 		})
-		r.Namespaces.Subscribe(func(namespace string) { wake(r.concerned(ctx, kind, namespace, all)...) })
+		r.Namespaces.Subscribe(func(namespace string) { wake(r.affectedByNamespace(ctx, kind, namespace, all)...) })
 		return nil
 	})
 }
 
 // affectedByNamespace returns the objects of a kind that are in namespace or refer to a WampCluster in namespace.
-func (r *Resolver) concerned(ctx context.Context, kind, namespace string, all Lister) (out []types.NamespacedName) {
+func (r *Resolver) affectedByNamespace(ctx context.Context, kind, namespace string, all Lister) (out []types.NamespacedName) {
 	clusters := &v1alpha1.WampClusterList{}
 	objects, err := r.list(ctx, kind, namespace)
 	if err == nil {

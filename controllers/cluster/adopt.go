@@ -111,7 +111,7 @@ func (r *Reconciler) adoptOrphans(ctx context.Context, s *scope) error {
 
 // adoptIfNameTaken adopts the object that err names, if err is a NameTakenError and the object is an orphan. It then returns
 // errAdopting. Other errors are returned unchanged.
-func (r *Reconciler) adoptTaken(ctx context.Context, s *scope, err error) error {
+func (r *Reconciler) adoptIfNameTaken(ctx context.Context, s *scope, err error) error {
 	var taken *ssa.NameTakenError
 	if !errors.As(err, &taken) || taken.Owner != "" {
 		return err

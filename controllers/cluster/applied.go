@@ -19,7 +19,7 @@ const annotationApplied = "wamp-operator.io/applied"
 
 // templateTraits are the properties of an applied pod template that the operator reads back later: to detect a new image,
 // and to keep the defaults of existing pods so that they need no restart.
-type traits struct {
+type templateTraits struct {
 	Image string `json:"image"`
 	// Parts is the number of snapshot ConfigMaps that the pods mount.
 	Parts                int  `json:"parts"`
@@ -29,8 +29,8 @@ type traits struct {
 }
 
 // traitsOf extracts the image and the other templateTraits from the StatefulSet's pod template.
-func traitsOf(set *appsv1.StatefulSet) traits {
-	result := traits{
+func traitsOf(set *appsv1.StatefulSet) templateTraits {
+	result := templateTraits{
 		Parts:                v1alpha1.MaxSnapshotParts,
 		BypassesMesh:         resource.BypassesMesh(set),
 		SpreadsOverNodesOnly: placement.SpreadsOverNodesOnly(set),
@@ -52,8 +52,8 @@ func traitsOf(set *appsv1.StatefulSet) traits {
 
 // appliedTraits returns the templateTraits that the operator recorded when it last applied the StatefulSet. Older operators
 // recorded none, so it falls back to the stored pod template.
-func appliedTo(set *appsv1.StatefulSet) traits {
-	var applied traits
+func appliedTraits(set *appsv1.StatefulSet) templateTraits {
+	var applied templateTraits
 	err := json.Unmarshal([]byte(set.Annotations[annotationApplied]), &applied)
 	if err != nil || applied.Parts < 1 || applied.Parts > v1alpha1.MaxSnapshotParts {
 		return traitsOf(set)

@@ -29,12 +29,12 @@ import (
 const certificateWait = time.Second
 
 // annotationCertificateName is the annotation in which cert-manager records the Certificate that a Secret belongs to.
-const certificateName = "cert-manager.io/certificate-name"
+const annotationCertificateName = "cert-manager.io/certificate-name"
 
 // applyCertificate applies the cert-manager Certificate for the listener, or deletes it if the spec no longer requests one.
 // It sets s.lacksIssuedCertificate. Routers need only the Secret, so an error in writing or deleting the Certificate is
 // added to s.failures and does not fail the phase.
-func (r *Reconciler) certificate(ctx context.Context, s *scope) error {
+func (r *Reconciler) applyCertificate(ctx context.Context, s *scope) error {
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.CertificateName(s.name.Name)}
 	var missing *ssa.KindMissingError
 	if !resource.WantsCertificate(s.cluster) {
@@ -55,30 +55,30 @@ func (r *Reconciler) certificate(ctx context.Context, s *scope) error {
 		s.requeueAfter(missing.Again)
 		state := conditions.False(ReasonCertManagerMissing, fmt.Sprintf(
 			"spec.listener.tls.certificate requires cert-manager, but %v: install cert-manager (https://cert-manager.io/docs/installation/), or set spec.listener.tls.secretName to a Secret with a certificate.", missing))
-		s.certificate = &state
+		s.pendingCertificate = &state
 	case errors.As(err, &taken):
 		return err // another owner's Certificate has this name, so its Secret must not be used
 	case err != nil:
 		s.failures = append(s.failures, err)
 	default:
-		s.certificate = issued(current)
+		s.pendingCertificate = issuanceProblem(current)
 	}
 	requested := err == nil
-	there, err := r.certificateSecret(ctx, s, name, requested)
+	hasKeyPair, err := r.certificateSecret(ctx, s, name, requested)
 	if err != nil {
 		return err
 	}
-	s.lacksIssuedCertificate = !there
-	if !there && !requested && s.certificate == nil {
-		s.certificate = new(conditions.False(ReasonCertificateNotIssued, fmt.Sprintf("Certificate %s cannot be written: see the condition Ready.", name)))
+	s.lacksIssuedCertificate = !hasKeyPair
+	if !hasKeyPair && !requested && s.pendingCertificate == nil {
+		s.pendingCertificate = new(conditions.False(ReasonCertificateNotIssued, fmt.Sprintf("Certificate %s cannot be written: see the condition Ready.", name)))
 		return nil
 	}
-	if !there && s.certificate == nil {
+	if !hasKeyPair && s.pendingCertificate == nil {
 		state := conditions.False(ReasonCertificateNotIssued, fmt.Sprintf(
 			"Certificate %s is ready, but Secret %s lacks %s or %s: if this persists, see the log of cert-manager.", name, name, corev1.TLSCertKey, corev1.TLSPrivateKeyKey))
-		s.certificate = &state
+		s.pendingCertificate = &state
 	}
-	if s.memory.certificate.waiting = s.certificate != nil; s.certificate != nil {
+	if s.memory.certificate.waiting = s.pendingCertificate != nil; s.pendingCertificate != nil {
 		s.requeueAfter(certificateWait)
 	}
 	return nil
@@ -86,7 +86,7 @@ func (r *Reconciler) certificate(ctx context.Context, s *scope) error {
 
 // issuanceProblem returns a False condition state that explains why cert-manager has not issued the Certificate. It returns
 // nil if the Certificate is ready.
-func issued(certificate *unstructured.Unstructured) *conditions.State {
+func issuanceProblem(certificate *unstructured.Unstructured) *conditions.State {
 	var seen struct {
 		Spec struct {
 			IssuerRef v1alpha1.IssuerReference `json:"issuerRef"`
@@ -98,15 +98,15 @@ func issued(certificate *unstructured.Unstructured) *conditions.State {
 	name := client.ObjectKeyFromObject(certificate)
 	// Fields that cannot be converted are treated as absent.
 	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(certificate.Object, &seen)
-	said := ""
+	detail := ""
 	for _, c := range seen.Status.Conditions {
 		switch {
 		case c.Type == "Ready" && c.Status == metav1.ConditionTrue && (c.ObservedGeneration == 0 || c.ObservedGeneration >= certificate.GetGeneration()):
 			return nil
 		case c.Type == "Ready" && c.Status == metav1.ConditionTrue:
-			said = "" // the Ready condition refers to an earlier generation
-		case c.Type == "Ready" && said == "", c.Type == "Issuing" && c.Status == metav1.ConditionFalse && c.Message != "":
-			said = c.Message // Issuing=False gives the cause of a failure, so it overrides Ready
+			detail = "" // the Ready condition refers to an earlier generation
+		case c.Type == "Ready" && detail == "", c.Type == "Issuing" && c.Status == metav1.ConditionFalse && c.Message != "":
+			detail = c.Message // Issuing=False gives the cause of a failure, so it overrides Ready
 		}
 	}
 	message := fmt.Sprintf("cert-manager has not processed Certificate %s yet: if this persists, check that cert-manager is running.", name)
@@ -117,8 +117,8 @@ func issued(certificate *unstructured.Unstructured) *conditions.State {
 		issuer := seen.Spec.IssuerRef
 		message = fmt.Sprintf("cert-manager has not issued Certificate %s yet: it waits for %s %s. If this persists, see kubectl get --namespace %s certificaterequests,challenges -o wide.",
 			name, cmp.Or(issuer.Kind, "Issuer"), issuer.Name, name.Namespace)
-	case said != "":
-		message = fmt.Sprintf("cert-manager has not issued Certificate %s yet: %s See kubectl describe certificate %s.", name, sentence(said), name.Name)
+	case detail != "":
+		message = fmt.Sprintf("cert-manager has not issued Certificate %s yet: %s See kubectl describe certificate %s.", name, sentence(detail), name.Name)
 	}
 	state := conditions.False(ReasonCertificateNotIssued, message)
 	return &state
@@ -129,17 +129,17 @@ type issuance struct {
 	// waiting is true if the certificate was missing or not ready in the last reconcile.
 	waiting bool
 	// completeAt is when the Secret was last read and contained both certificate and key. It is zero if they were missing.
-	there time.Time
+	completeAt time.Time
 }
 
 // certificateSecret reports whether the named Secret contains a certificate and its key. A positive result is cached for
 // r.Resync. If requested is true, a missing Secret is created for cert-manager to fill.
 func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types.NamespacedName, requested bool) (bool, error) {
 	m := &s.memory.certificate
-	if !m.there.IsZero() && s.now.Sub(m.there) < r.Resync {
+	if !m.completeAt.IsZero() && s.now.Sub(m.completeAt) < r.Resync {
 		return true, nil
 	}
-	m.there = time.Time{}
+	m.completeAt = time.Time{}
 	secret := &corev1.Secret{}
 	switch err := r.Live.Get(ctx, name, secret); {
 	case apierrors.IsNotFound(err) && !requested:
@@ -156,7 +156,7 @@ func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types
 	if len(secret.Data[corev1.TLSCertKey]) == 0 || len(secret.Data[corev1.TLSPrivateKeyKey]) == 0 {
 		return false, nil
 	}
-	if secret.Annotations[certificateName] == name.Name && !ownedBy(secret, s.cluster) {
+	if secret.Annotations[annotationCertificateName] == name.Name && !ownedBy(secret, s.cluster) {
 		// A Secret from an earlier operator release lacks the owner reference. Some API servers let a client add one only if
 		// it may delete the Secret. The Secret then stays without an owner.
 		err := r.Client.Apply(ctx, resource.CertificateSecretOwner(s.cluster, secret), client.FieldOwner(ssa.FieldOwner), client.ForceOwnership)
@@ -164,7 +164,7 @@ func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types
 			return false, fmt.Errorf("making the WampCluster an owner of Secret %s: %w", name, err)
 		}
 	}
-	m.there = s.now
+	m.completeAt = s.now
 	return true, nil
 }
 

@@ -28,7 +28,7 @@ func TestIssued(t *testing.T) {
 		certificate.SetName("demo-tls")
 		certificate.SetNamespace("apps")
 		certificate.SetGeneration(2)
-		state := issued(certificate)
+		state := issuanceProblem(certificate)
 		switch {
 		case (state == nil) != (c.says == ""):
 			t.Errorf("%s: %v", name, state)
@@ -40,7 +40,7 @@ func TestIssued(t *testing.T) {
 
 func TestPendingIssuanceNamesTheIssuer(t *testing.T) {
 	type m = map[string]any
-	state := issued(&unstructured.Unstructured{Object: m{
+	state := issuanceProblem(&unstructured.Unstructured{Object: m{
 		"spec": m{"issuerRef": m{"kind": "ClusterIssuer", "name": "letsencrypt"}},
 		"status": m{"conditions": []any{
 			m{"type": "Issuing", "status": "True"},
@@ -50,7 +50,7 @@ func TestPendingIssuanceNamesTheIssuer(t *testing.T) {
 	if !strings.Contains(state.Message, "ClusterIssuer letsencrypt") || strings.Contains(state.Message, "private key") {
 		t.Errorf("Ready has the message %q", state.Message)
 	}
-	got := stalled(observation{uncertified: state})
+	got := stalled(observation{pendingCertificate: state})
 	if got.IsTrue() || !strings.Contains(got.Message, "The operator waits") {
 		t.Errorf("Stalled is %+v", got)
 	}

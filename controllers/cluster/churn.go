@@ -9,7 +9,7 @@ import (
 const (
 	// stableAfter is how long the hash of a router's callee lists must stay unchanged for the lists to be considered stable.
 	// While its lists change, a router reports at least twice in that time.
-	restAfter = time.Second
+	stableAfter = time.Second
 	// churnAfter is how long the callee lists of all routers must keep changing before differences between their hashes are
 	// ignored. The delay keeps a few registrations from hiding a real difference. It is shorter than gracePeriod.
 	churnAfter = 3 * time.Second
@@ -21,7 +21,7 @@ type churn struct {
 	// hashes maps the member name of each serving router to the latest hash of its callee lists.
 	hashes map[string]seenHash
 	// changing measures how long the callee lists of all routers have kept changing. A new router restarts it.
-	restless spell
+	changing conditionTimer
 }
 
 type seenHash struct {
@@ -48,22 +48,22 @@ func (s *scope) disagreement() string {
 func (s *scope) listsKeepChanging() bool {
 	m := &s.memory.churn
 	hashes := map[string]seenHash{}
-	restless := true
+	allChanging := true
 	for _, name := range routersWith(s.view, routerstate.Replica.Serving) {
 		state := s.view.Replicas[name].State
 		seen, known := m.hashes[state.Member]
 		if !known {
-			m.restless.reset()
+			m.changing.reset()
 		}
 		if !known || seen.hash != state.ListHash {
 			seen = seenHash{hash: state.ListHash, since: s.now}
 		}
 		hashes[state.Member] = seen
-		restless = restless && s.now.Sub(seen.since) < restAfter
+		allChanging = allChanging && s.now.Sub(seen.since) < stableAfter
 	}
 	m.hashes = hashes
-	if restless {
-		s.requeueAfter(restAfter) // no event triggers a reconcile when the lists stop changing
+	if allChanging {
+		s.requeueAfter(stableAfter) // no event triggers a reconcile when the lists stop changing
 	}
-	return s.hasLasted(&m.restless, restless, churnAfter)
+	return s.hasLasted(&m.changing, allChanging, churnAfter)
 }

@@ -28,14 +28,14 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 		return nil
 	}
 	// A new generation of the WampCluster is not throttled, because this reconcile writes it to status.observedGeneration.
-	if wait := m.pace.wait(s.now); wait > 0 && m.generation == s.cluster.Generation {
+	if wait := m.throttle.wait(s.now); wait > 0 && m.generation == s.cluster.Generation {
 		s.requeueAfter(wait)
 		return nil
 	}
 	// Clear dirty before reading the objects, so that a concurrent change sets it again.
 	m.dirty.Store(false)
 	failures := len(s.failures)
-	compiled, err := r.read(ctx, s, routers)
+	compiled, err := r.buildSnapshot(ctx, s, routers)
 	if err != nil {
 		m.dirty.Store(true)
 		return err
@@ -48,23 +48,23 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	m.compiled, m.generation, m.routers = compiled, s.cluster.Generation, routers
 	// Do not throttle after a failed read of a Secret. The next reconcile would skip the read and appear to succeed.
 	if len(s.failures) == failures {
-		m.pace.done(s.now)
+		m.throttle.done(s.now)
 	}
 	r.snapshots().Decide(s.name, compiled)
 	return nil
 }
 
 // countLivePods returns the number of router pods whose phase is neither Failed nor Succeeded.
-func routersThere(s *scope) (there int32) {
+func countLivePods(s *scope) (count int32) {
 	for i := range s.pods {
 		if phase := s.pods[i].Status.Phase; phase != corev1.PodFailed && phase != corev1.PodSucceeded {
-			there++
+			count++
 		}
 	}
-	return there
+	return count
 }
 
-func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapshot.Snapshot, error) {
+func (r *Reconciler) buildSnapshot(ctx context.Context, s *scope, routers int32) (*snapshot.Snapshot, error) {
 	if err := r.restoreSnapshot(ctx, s); err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func (r *Reconciler) read(ctx context.Context, s *scope, routers int32) (*snapsh
 	info := snapshot.ClusterInfo{Cluster: s.cluster, Routers: routers, NamespaceLabels: func(name string) (map[string]string, bool) {
 		return r.namespaceLabels(ctx, name)
 	}}
-	info.RoutersSerial = s.memory.scale.published.Then(routers).Serial
+	info.RoutersSerial = s.memory.scale.published.WithRouters(routers).Serial
 	info.Unsupported, info.RealmNamespaces = s.memory.unsupported.all(), r.snapshots().RealmNamespaces(s.name)
 	compiled := compileWithWinners(s, info, realms.Items, procedures.Items, services)
 	secrets, err := r.secretsOf(ctx, s, compiled)

@@ -49,13 +49,13 @@ const (
 func available(o observation) conditions.State {
 	switch {
 	case o.ready() > 0:
-		return conditions.True(ReasonRoutersReady, o.readiness())
+		return conditions.True(ReasonRoutersReady, o.readinessMessage())
 	case o.desired == 0:
 		return conditions.False(ReasonScaledToZero, "spec.replicas is 0: set it to 1 or more to serve clients.")
-	case o.mayServeUnheard:
-		return conditions.Unknown(ReasonRouterUnreachable, o.readiness()+" "+o.waiting())
+	case o.operatorMayBeCutOff:
+		return conditions.Unknown(ReasonRouterUnreachable, o.readinessMessage()+" "+o.unreadyMessage())
 	}
-	return conditions.False(ReasonNoRouterReady, "No router is ready. "+o.waiting())
+	return conditions.False(ReasonNoRouterReady, "No router is ready. "+o.unreadyMessage())
 }
 
 // progressing returns the Progressing condition, which is True while the pods converge on the spec or the gossip key is
@@ -63,7 +63,7 @@ func available(o observation) conditions.State {
 func progressing(o observation) conditions.State {
 	rollingOut := func(message string) conditions.State {
 		reason := ReasonRollingOut
-		if !o.decision.ordinary() {
+		if !o.decision.isRoutine() {
 			reason = o.decision.reason
 		}
 		if message = strings.TrimSpace(message); o.rotation != "" && !strings.Contains(message, o.rotation) {
@@ -76,10 +76,10 @@ func progressing(o observation) conditions.State {
 		return conditions.False(ReasonPaused, "spec.paused is set: no change reaches the routers or their objects until it is removed.")
 	case o.problem != nil:
 		return conditions.False(o.problem.Reason, o.problem.Message)
-	case o.uncertified != nil && o.uncertified.Reason == ReasonCertManagerMissing:
-		return *o.uncertified
-	case o.uncertified != nil:
-		return conditions.True(o.uncertified.Reason, o.uncertified.Message)
+	case o.pendingCertificate != nil && o.pendingCertificate.Reason == ReasonCertManagerMissing:
+		return *o.pendingCertificate
+	case o.pendingCertificate != nil:
+		return conditions.True(o.pendingCertificate.Reason, o.pendingCertificate.Message)
 	case o.lost != nil && o.outdated > 0:
 		return conditions.True(o.lost.Reason, fmt.Sprintf("%d of %d routers remain to be replaced. %s", o.outdated, o.desired, o.lost.Message))
 	case o.lost != nil:
@@ -87,11 +87,11 @@ func progressing(o observation) conditions.State {
 	case o.scaling.action == actionWait && o.outdated == 0:
 		return conditions.True(o.scaling.reason, o.scalingProgress())
 	case o.outdated > 0 || o.unobserved:
-		return rollingOut(o.replacing())
+		return rollingOut(o.rolloutMessage())
 	case int32(len(o.pods)) > o.desired:
-		return rollingOut(o.stopping())
+		return rollingOut(o.scaleDownMessage())
 	case o.ready() < o.desired:
-		return rollingOut(o.readiness() + " " + o.waiting())
+		return rollingOut(o.readinessMessage() + " " + o.unreadyMessage())
 	case o.rotation != "":
 		return conditions.True(ReasonReplacingKey, o.rotation)
 	}
@@ -100,20 +100,20 @@ func progressing(o observation) conditions.State {
 
 // rolloutComplete returns a state that is True if all desired routers are ready and run the current pod template. It is a
 // part of the Ready condition.
-func complete(o observation) conditions.State {
+func rolloutComplete(o observation) conditions.State {
 	if o.lost != nil && o.ready() < o.desired {
-		return conditions.False(o.lost.Reason, o.readiness()+" "+o.waiting())
+		return conditions.False(o.lost.Reason, o.readinessMessage()+" "+o.unreadyMessage())
 	}
 	if o.scaling.action == actionWait && o.outdated == 0 {
 		return conditions.False(ReasonRollingOut, o.scalingProgress())
 	}
 	if o.outdated > 0 || o.unobserved {
-		return conditions.False(ReasonRollingOut, o.replacing())
+		return conditions.False(ReasonRollingOut, o.rolloutMessage())
 	}
 	if o.ready() < o.desired {
-		return conditions.False(ReasonRollingOut, strings.TrimSpace(o.readiness()+" "+o.waiting()))
+		return conditions.False(ReasonRollingOut, strings.TrimSpace(o.readinessMessage()+" "+o.unreadyMessage()))
 	}
-	if name := o.unheard(); name != "" {
+	if name := o.newUnreportedRouter(); name != "" {
 		return conditions.False(ReasonRollingOut, fmt.Sprintf("Router %s is ready but has not reported its state yet.", name))
 	}
 	return conditions.True(ReasonRoutersReady, "")
@@ -124,13 +124,13 @@ func programmed(o observation) conditions.State {
 	if o.problem != nil && o.problem.Reason == ReasonSnapshotTooLarge {
 		return *o.problem
 	}
-	if last, kept := o.last[v1alpha1.ConditionProgrammed]; kept {
+	if last, kept := o.previous[v1alpha1.ConditionProgrammed]; kept {
 		return last
 	}
 	if o.view.Reachability == routerstate.Unknown {
 		return conditions.Unknown(ReasonNotHeardYet, "The routers have not reported their state yet.")
 	}
-	if o.ready() == 0 && o.mayServeUnheard {
+	if o.ready() == 0 && o.operatorMayBeCutOff {
 		return conditions.False(ReasonNoRouterReady, "The operator reaches no ready router: see the condition Available.")
 	}
 	if o.ready() == 0 {
@@ -146,7 +146,7 @@ func programmed(o observation) conditions.State {
 				return conditions.Unknown(ReasonNotHeardYet, fmt.Sprintf("Router %s has not reported its state yet.", pod.name))
 			}
 			if rejectsToken(replica.Trouble) {
-				return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(lacksToken, pod.name))
+				return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(staleTokenMessage, pod.name))
 			}
 			return conditions.Unknown(ReasonRouterUnreachable, fmt.Sprintf(
 				"The operator cannot read the state of %s on port %d (%s): check that node %s is up, and allow the operator to connect to that port of the router pods.",
@@ -171,17 +171,17 @@ func programmed(o observation) conditions.State {
 }
 
 // staleTokenMessage is the format of the status message about a router that rejects the operator's admin token.
-const lacksToken = "Router %s does not have the current administration token yet: if this persists, delete its pod."
+const staleTokenMessage = "Router %s does not have the current administration token yet: if this persists, delete its pod."
 
 // rejectsToken reports whether the error of a router's state stream is an HTTP 401 response.
-func rejectsToken(trouble string) bool { return strings.Contains(trouble, "401 Unauthorized") }
+func rejectsToken(streamError string) bool { return strings.Contains(streamError, "401 Unauthorized") }
 
 // consistent returns the Consistent condition, which is True if the routers are connected and have the same callee lists.
 func consistent(o observation) conditions.State {
-	if last, kept := o.last[v1alpha1.ConditionConsistent]; kept {
+	if last, kept := o.previous[v1alpha1.ConditionConsistent]; kept {
 		return last
 	}
-	serving, minority := len(o.view.ServingHashes()), o.minority()
+	serving, minority := len(o.view.ServingHashes()), o.minorityMessage()
 	switch {
 	case minority != "":
 		return conditions.False(ReasonMinority, minority)
@@ -201,9 +201,9 @@ func consistent(o observation) conditions.State {
 
 // listenerUsable returns a state that is True unless the listener's certificate or client CA is missing, invalid or expired.
 // It is a part of the Ready condition.
-func certified(o observation) conditions.State {
-	if o.files != nil {
-		return *o.files
+func listenerUsable(o observation) conditions.State {
+	if o.listenerProblem != nil {
+		return *o.listenerProblem
 	}
 	return conditions.True(ReasonReady, "")
 }
@@ -213,10 +213,10 @@ func certified(o observation) conditions.State {
 func stalled(o observation) conditions.State {
 	state := conditions.Stalled(stuckSpec(o), stuckPod(o), stuckKeys(o))
 	switch {
-	case state.IsTrue(), o.hold == nil && o.uncertified == nil:
+	case state.IsTrue(), o.blocker == nil && o.pendingCertificate == nil:
 		return state
-	case o.hold != nil && o.hold.stalled:
-		return conditions.True(o.hold.reason, o.hold.message)
+	case o.blocker != nil && o.blocker.stalled:
+		return conditions.True(o.blocker.reason, o.blocker.message)
 	}
 	return conditions.False(conditions.ReasonNotStalled, "The operator waits, and the cause may end by itself: see the condition Progressing.")
 }
@@ -229,26 +229,26 @@ func stuckSpec(o observation) *conditions.State {
 			return o.problem
 		}
 	}
-	if o.uncertified != nil && o.uncertified.Reason == ReasonCertManagerMissing {
-		return o.uncertified
+	if o.pendingCertificate != nil && o.pendingCertificate.Reason == ReasonCertManagerMissing {
+		return o.pendingCertificate
 	}
 	return nil
 }
 
 // stuckPod returns the reason why a router pod cannot be created or become ready without a user's action, or nil.
 func stuckPod(o observation) *conditions.State {
-	if o.files != nil {
-		return o.files
+	if o.listenerProblem != nil {
+		return o.listenerProblem
 	}
-	if o.refusal != "" {
-		return &conditions.State{Reason: ReasonPodRefused, Message: podsMissing(len(o.pods), int(o.desired), o.cluster, o.refusal)}
+	if o.createError != "" {
+		return &conditions.State{Reason: ReasonPodRefused, Message: podsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)}
 	}
 	if o.decision.action == actionRemove || o.unobserved {
 		return nil
 	}
 	for _, p := range o.pods {
 		if p.stuck && !p.ready {
-			return &conditions.State{Reason: ReasonRouterBroken, Message: "Pod " + p.name + ": " + p.trouble + " Correct the pod settings in the spec."}
+			return &conditions.State{Reason: ReasonRouterBroken, Message: "Pod " + p.name + ": " + p.problem + " Correct the pod settings in the spec."}
 		}
 	}
 	return nil
@@ -269,22 +269,22 @@ func ready(o observation) conditions.State {
 	if o.problem != nil {
 		return *o.problem
 	}
-	if o.uncertified != nil {
-		return *o.uncertified
+	if o.pendingCertificate != nil {
+		return *o.pendingCertificate
 	}
 	if o.desired == 0 {
 		if len(o.pods) > 0 {
-			return conditions.False(ReasonRollingOut, o.stopping())
+			return conditions.False(ReasonRollingOut, o.scaleDownMessage())
 		}
 		return conditions.True(ReasonScaledToZero, "spec.replicas is 0 and no routers are running.")
 	}
 	if o.lost != nil && o.ready() < o.desired {
-		return complete(o)
+		return rolloutComplete(o)
 	}
 	summary := fmt.Sprintf("%d routers act as one dealer.", o.desired)
 	if o.desired == 1 {
 		summary = "The router is ready."
 	}
 	all := conditions.True(ReasonReady, strings.TrimSpace(summary+" "+o.refusedObjects))
-	return conditions.FirstNot(all, available(o), complete(o), programmed(o), consistent(o), certified(o))
+	return conditions.FirstNot(all, available(o), rolloutComplete(o), programmed(o), consistent(o), listenerUsable(o))
 }

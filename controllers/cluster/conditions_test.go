@@ -58,7 +58,7 @@ func TestConditions(t *testing.T) {
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "Unknown NotHeardYet", "False NoRouterReady", "see kubectl describe statefulset demo."},
 		{"the image cannot be had", three(func(o *observation) {
 			for i := range o.pods {
-				o.pods[i] = podState{name: o.pods[i].name, trouble: "cannot pull the image x."}
+				o.pods[i] = podState{name: o.pods[i].name, problem: "cannot pull the image x."}
 			}
 			o.view = routerstate.View{Reachability: routerstate.NoRouters}
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "Unknown NotHeardYet", "False NoRouterReady", "Pod demo-0: cannot pull the image x"},
@@ -105,7 +105,7 @@ func TestConditions(t *testing.T) {
 		}), "False NoRouterReady", "True RollingOut", "False NoRouterReady", "Unknown NotHeardYet", "False NoRouterReady",
 			"Router demo-0 is waiting for other routers: 1 of 3 have started."},
 		{"routers wait for one another because of DNS", three(func(o *observation) {
-			o.waitsLong = true
+			o.joinOverdue = true
 			for i := range o.pods {
 				o.pods[i].ready = false
 				o.replica(o.pods[i].name, func(r *routerstate.Replica) {
@@ -235,11 +235,11 @@ func TestTrouble(t *testing.T) {
 		"other cause": {waiting("CreateContainerConfigError", `secret "demo-tls" not found`), `CreateContainerConfigError: secret "demo-tls" not found.`},
 		"no message":  {waiting("RunContainerError", ""), "RunContainerError: see kubectl describe pod."},
 	} {
-		if got, _ := trouble(&corev1.Pod{Status: c.status}); got != c.want {
+		if got, _ := podProblem(&corev1.Pod{Status: c.status}); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
-	long, _ := trouble(&corev1.Pod{Status: waiting("X", strings.Repeat("é", 5000))})
+	long, _ := podProblem(&corev1.Pod{Status: waiting("X", strings.Repeat("é", 5000))})
 	if len(long) > 600 {
 		t.Errorf("a message of %d octets", len(long))
 	}
@@ -249,7 +249,7 @@ func TestTrouble(t *testing.T) {
 func TestStalled(t *testing.T) {
 	state := func(reason string) *conditions.State { s := conditions.False(reason, "Do this."); return &s }
 	broken := func(o *observation) {
-		o.pods[1] = podState{name: "demo-1", trouble: "cannot pull the image x.", stuck: true}
+		o.pods[1] = podState{name: "demo-1", problem: "cannot pull the image x.", stuck: true}
 	}
 	for name, c := range map[string]struct {
 		change func(*observation)
@@ -260,19 +260,19 @@ func TestStalled(t *testing.T) {
 		"Kubernetes refuses the spec": {func(o *observation) { o.problem = state(ReasonRefused) }, ReasonRefused},
 		"the snapshot does not fit":   {func(o *observation) { o.problem = state(ReasonSnapshotTooLarge) }, ReasonSnapshotTooLarge},
 		"the API server is away":      {func(o *observation) { o.problem = state(ReasonFailed) }, ""},
-		"no cert-manager":             {func(o *observation) { o.uncertified = state(ReasonCertManagerMissing) }, ReasonCertManagerMissing},
-		"it has not issued yet":       {func(o *observation) { o.uncertified = state(ReasonCertificateNotIssued) }, ""},
+		"no cert-manager":             {func(o *observation) { o.pendingCertificate = state(ReasonCertManagerMissing) }, ReasonCertManagerMissing},
+		"it has not issued yet":       {func(o *observation) { o.pendingCertificate = state(ReasonCertificateNotIssued) }, ""},
 		"no Secret": {func(o *observation) {
-			o.files = &conditions.State{Status: metav1.ConditionFalse, Reason: ReasonCertificateMissing, Message: "There is no Secret."}
+			o.listenerProblem = &conditions.State{Status: metav1.ConditionFalse, Reason: ReasonCertificateMissing, Message: "There is no Secret."}
 		}, ReasonCertificateMissing},
 		"no pod can be made": {func(o *observation) {
-			o.pods, o.refusal = o.pods[:2], "exceeded quota: pods"
+			o.pods, o.createError = o.pods[:2], "exceeded quota: pods"
 		}, ReasonPodRefused},
 		"an image":                    {broken, ReasonRouterBroken},
 		"an image that was corrected": {func(o *observation) { broken(o); o.decision.action = actionRemove }, ""},
 		"a new template nobody saw":   {func(o *observation) { broken(o); o.unobserved = true }, ""},
 		"no node": {func(o *observation) {
-			o.pods[1] = podState{name: "demo-1", trouble: "cannot be scheduled."}
+			o.pods[1] = podState{name: "demo-1", problem: "cannot be scheduled."}
 		}, ""},
 		"a router starts": {func(o *observation) { o.pods[1].ready = false }, ""},
 		"other keys":      {func(o *observation) { o.keyMismatch = "demo-1 has another key." }, ReasonOtherKeys},
@@ -287,11 +287,11 @@ func TestStalled(t *testing.T) {
 
 // A router that crashes again and again is stuck also in the moments in which it runs.
 func TestCrashingRouterIsStuck(t *testing.T) {
-	status := corev1.ContainerStatus{Name: resource.ContainerName, RestartCount: crashes, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
+	status := corev1.ContainerStatus{Name: resource.ContainerName, RestartCount: crashLoopRestarts, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
 	pod := &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{status}}}
 	started := func(is bool) (string, bool) {
 		pod.Status.ContainerStatuses[0].Started = &is
-		return trouble(pod)
+		return podProblem(pod)
 	}
 	if text, stuck := started(false); text == "" || !stuck {
 		t.Errorf("%q %v", text, stuck)
@@ -347,7 +347,7 @@ func TestReadyWithARouterThatIsNotHeardYet(t *testing.T) {
 		return ready(three(func(o *observation) {
 			o.pods[2].fresh = fresh
 			delete(o.view.Replicas, "demo-2")
-			o.last = map[string]conditions.State{
+			o.previous = map[string]conditions.State{
 				v1alpha1.ConditionProgrammed: conditions.True(ReasonProgrammed, ""), v1alpha1.ConditionConsistent: conditions.True(ReasonAgreed, ""),
 			}
 		}))

@@ -74,16 +74,16 @@ type Reconciler struct {
 	// Now returns the current time.
 	Now func() time.Time
 
-	applier  *ssa.Applier
-	foreign  *ssa.Foreign
-	memories memories
-	nodes    *placement.Nodes
-	trials   trials
+	applier     *ssa.Applier
+	foreign     *ssa.Foreign
+	memoryStore memoryStore
+	nodes       *placement.Nodes
+	trials      trials
 	// scc detects whether the Kubernetes cluster has OpenShift's security context constraints.
-	constraints constraints
+	scc sccDetector
 	// reportedOwners maps each WampCluster that another operator manages to that operator's name. An entry means that the
 	// OtherOperator event has been emitted.
-	elsewhere sync.Map
+	reportedOwners sync.Map
 
 	// Deprecated: Use Snapshots.
 	Book *snapshot.Store
@@ -109,17 +109,17 @@ type scope struct {
 	problem *conditions.State
 	// pendingCertificate says why the pods wait for a certificate: cert-manager has not issued it, or a new pod template
 	// refers to unusable TLS files. It is nil if they do not wait.
-	certificate *conditions.State
+	pendingCertificate *conditions.State
 	// lacksIssuedCertificate is true if the spec requests a certificate from cert-manager and the Secret contains none yet.
 	// In that case pendingCertificate is not nil.
 	lacksIssuedCertificate bool
 	// listenerProblem says why the listener's certificate or client CA is missing, invalid or expired. It is nil if both are
 	// usable.
-	files *conditions.State
+	listenerProblem *conditions.State
 	// createError is the message of the event in which the StatefulSet controller explains why it cannot create a pod, or
 	// "".
-	refusal string
-	requeue time.Duration
+	createError string
+	requeue     time.Duration
 	// rotation is the status message about a rotation of the gossip key, or "" if none is in progress. keyMismatch is the
 	// status message about routers whose gossip keys differ from the Secret's, or "".
 	rotation, keyMismatch string
@@ -131,7 +131,7 @@ type scope struct {
 	// decision is the next step of the rolling update. events are the Kubernetes events to emit at the end of this
 	// reconcile.
 	decision decision
-	events   []podEvent
+	events   []pendingEvent
 	// redundant is the Redundant condition, or nil until assessPlacement has computed it. risk is the node or zone whose
 	// loss would take the majority of the routers, or nil.
 	redundant *conditions.State
@@ -140,14 +140,14 @@ type scope struct {
 
 // pendingEvent is a Kubernetes event for the WampCluster that has not been emitted yet. related is the pod or other object
 // that the operator acted on, or nil.
-type podEvent struct {
-	about client.Object
+type pendingEvent struct {
+	related client.Object
 	conditions.Event
 }
 
 // recordEvent queues a Normal event, which is emitted at the end of the reconcile.
-func (s *scope) recordEvent(about client.Object, reason, action, note string) {
-	s.events = append(s.events, podEvent{about, conditions.Event{Type: corev1.EventTypeNormal, Reason: reason, Action: action, Note: note}})
+func (s *scope) recordEvent(related client.Object, reason, action, note string) {
+	s.events = append(s.events, pendingEvent{related, conditions.Event{Type: corev1.EventTypeNormal, Reason: reason, Action: action, Note: note}})
 }
 
 // requeueAfter requests another reconcile after d at the latest.
@@ -164,7 +164,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		if apierrors.IsNotFound(err) {
 			r.releaseWinners(ctx, request.NamespacedName)
 			r.forget(request.NamespacedName)
-			r.elsewhere.Delete(request.NamespacedName)
+			r.reportedOwners.Delete(request.NamespacedName)
 			return ctrl.Result{}, nil
 		}
 		return ctrl.Result{}, fmt.Errorf("reading WampCluster %s: %w", request.NamespacedName, err)
@@ -180,30 +180,30 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 
 	if owner, err := r.Namespaces.Owner(ctx, request.Namespace); err != nil || owner != "" {
 		if err == nil {
-			r.leave(cluster, owner)
+			r.leaveToOwner(cluster, owner)
 		}
 		return ctrl.Result{}, err
 	}
-	r.elsewhere.Delete(request.NamespacedName)
+	r.reportedOwners.Delete(request.NamespacedName)
 
 	s := &scope{
 		ownNode: r.Node,
 		name:    request.NamespacedName,
 		cluster: cluster,
-		memory:  r.memories.of(request.NamespacedName, cluster.UID),
+		memory:  r.memoryStore.getOrCreate(request.NamespacedName, cluster.UID),
 		now:     r.Now(),
 	}
-	if s.memory.began.IsZero() {
-		s.memory.began = s.now
+	if s.memory.firstReconcile.IsZero() {
+		s.memory.firstReconcile = s.now
 	}
 	s.requeueAfter(r.Resync)
 	r.runPhases(ctx, s)
 	if s.isAdopting() {
 		r.emitEvents(s)
-		return ctrl.Result{RequeueAfter: settle}, nil
+		return ctrl.Result{RequeueAfter: settleDelay}, nil
 	}
 	err := s.reportFailures()
-	if failing := s.failing(err); err != nil && failing < gracePeriod {
+	if failing := s.recordResult(err); err != nil && failing < gracePeriod {
 		// A brief API failure says nothing about the routers' health, so leave the status unchanged.
 		r.emitEvents(s)
 		return ctrl.Result{}, err
@@ -219,7 +219,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 
 // recordResult records whether this reconcile has failed with err. It returns how long reconciles have been failing without
 // interruption.
-func (s *scope) failing(err error) time.Duration {
+func (s *scope) recordResult(err error) time.Duration {
 	since := &s.memory.failingSince
 	if err == nil {
 		*since = time.Time{}
@@ -234,10 +234,10 @@ func (s *scope) failing(err error) time.Duration {
 
 // leaveToOwner stops managing a WampCluster whose namespace belongs to the operator named owner. It emits one Warning event
 // that names both operators.
-func (r *Reconciler) leave(cluster *v1alpha1.WampCluster, owner string) {
+func (r *Reconciler) leaveToOwner(cluster *v1alpha1.WampCluster, owner string) {
 	name := client.ObjectKeyFromObject(cluster)
 	r.forget(name)
-	if named, known := r.elsewhere.Swap(name, owner); known && named == owner {
+	if named, known := r.reportedOwners.Swap(name, owner); known && named == owner {
 		return
 	}
 	conditions.Emit(r.Events, cluster, nil, conditions.Event{
@@ -252,7 +252,7 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 	r.Secrets.Forget(name)
 	r.Issuers.Watch(name, nil)
 	r.snapshots().Forget(name)
-	if uid, known := r.memories.forget(name); known {
+	if uid, known := r.memoryStore.forget(name); known {
 		r.applier.Forget(uid)
 		r.foreign.Forget(uid)
 		r.trials.forget(uid)

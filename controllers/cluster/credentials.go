@@ -28,7 +28,7 @@ type credential struct {
 
 // expireOwnSecrets makes this reconcile read the operator's own Secrets again if one of them, or the spec, has changed.
 func (s *scope) expireOwnSecrets() {
-	if s.memory.ownSecrets.Swap(false) {
+	if s.memory.ownSecretsChanged.Swap(false) {
 		s.memory.gossip.checked, s.memory.admin.checked, s.memory.credentials.checked = time.Time{}, time.Time{}, time.Time{}
 	}
 	if s.memory.secretsGeneration != s.cluster.Generation {
@@ -36,13 +36,13 @@ func (s *scope) expireOwnSecrets() {
 		s.memory.gossip.checked = time.Time{}
 		s.memory.admin.checked = time.Time{}
 		s.memory.credentials.checked = time.Time{}
-		s.memory.copy.checked = time.Time{}
+		s.memory.keysCopy.checked = time.Time{}
 	}
 }
 
 // ensureAdminSecret ensures that the Secret with the token for the routers' admin port exists. A deleted Secret is recreated
 // with the same token, so that running routers and new routers accept the same token.
-func (r *Reconciler) adminSecret(ctx context.Context, s *scope) error {
+func (r *Reconciler) ensureAdminSecret(ctx context.Context, s *scope) error {
 	token := &s.memory.admin
 	if token.value != nil && s.now.Sub(token.checked) < r.Resync {
 		return nil
@@ -64,12 +64,12 @@ func (r *Reconciler) adminSecret(ctx context.Context, s *scope) error {
 	}
 	value := token.value
 	if value == nil {
-		left, _, err := r.readKeysCopy(ctx, s)
+		backup, _, err := r.readKeysCopy(ctx, s)
 		if err != nil {
 			return err
 		}
-		if left != nil {
-			value = left.Data[resource.AdminToken]
+		if backup != nil {
+			value = backup.Data[resource.AdminToken]
 		}
 	}
 	if len(value) == 0 {
@@ -94,10 +94,10 @@ func (r *Reconciler) restoreCredentials(ctx context.Context, s *scope) error {
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.CredentialsName(s.name.Name)}
 	switch err := r.Live.Get(ctx, name, secret); {
 	case err == nil && s.owns(secret):
-		m.left = secret.Data[resource.CredentialsFile]
-		m.salt = snapshot.SaltOf(m.left)
-		m.secrets.restore(snapshot.PublishedSecrets(m.left))
-		m.issuerKeys = snapshot.PublishedIssuerKeys(m.left)
+		m.previousCredentials = secret.Data[resource.CredentialsFile]
+		m.salt = snapshot.SaltOf(m.previousCredentials)
+		m.secrets.restore(snapshot.PublishedSecrets(m.previousCredentials))
+		m.issuerKeys = snapshot.PublishedIssuerKeys(m.previousCredentials)
 	case err != nil && !apierrors.IsNotFound(err):
 		return fmt.Errorf("reading Secret %s: %w", name, err)
 	}

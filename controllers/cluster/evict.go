@@ -35,7 +35,7 @@ func (r *Reconciler) evict(ctx context.Context, s *scope, pod *corev1.Pod) (*dec
 	if apierrors.IsInternalError(err) {
 		// The API server returns status 500 for a pod with several PodDisruptionBudgets, without naming them.
 		if budgets := r.budgetsOf(ctx, pod); len(budgets) > 1 {
-			return &decision{action: actionWait, pod: pod.Name, reason: ReasonDisruptionBudget, lasting: true, message: fmt.Sprintf(
+			return &decision{action: actionWait, pod: pod.Name, reason: ReasonDisruptionBudget, needsUser: true, message: fmt.Sprintf(
 				"Kubernetes does not evict %s, because it has several PodDisruptionBudgets (%s): keep only one. "+
 					"spec.podDisruptionBudget.mode: None switches off the operator's.", pod.Name, strings.Join(budgets, ", "))}, nil
 		}
@@ -44,7 +44,7 @@ func (r *Reconciler) evict(ctx context.Context, s *scope, pod *corev1.Pod) (*dec
 	if !apierrors.IsTooManyRequests(err) && !timedOut {
 		return nil, err
 	}
-	refused := &s.memory.rollout.refused
+	refused := &s.memory.rollout.evictionRefusedSince
 	if refused.IsZero() {
 		*refused = s.now
 	}

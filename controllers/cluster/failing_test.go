@@ -24,7 +24,7 @@ func TestPassesThatFail(t *testing.T) {
 		{7*time.Second + gracePeriod, failed, gracePeriod},
 	} {
 		s := &scope{memory: m, now: start.Add(pass.at)}
-		if got := s.failing(pass.err); got != pass.want {
+		if got := s.recordResult(pass.err); got != pass.want {
 			t.Errorf("after %s: failing for %s, want %s", pass.at, got, pass.want)
 		}
 	}

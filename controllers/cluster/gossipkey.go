@@ -50,7 +50,7 @@ func (k keyState) annotations() map[string]string {
 // A deleted or edited Secret is restored, so that new routers can still talk to running routers. After the operator starts,
 // it accepts keys that an operator wrote. Keys that someone else wrote meanwhile are replaced from the backup Secret (see
 // copyKeys).
-func (r *Reconciler) gossipSecret(ctx context.Context, s *scope) error {
+func (r *Reconciler) ensureGossipSecret(ctx context.Context, s *scope) error {
 	m := &s.memory.gossip
 	known := len(m.state.keys) > 0
 	if known && s.now.Sub(m.checked) < r.Resync {
@@ -213,13 +213,13 @@ func keyReports(s *scope) (out []keyReport) {
 	for i := range s.pods {
 		pod := &s.pods[i]
 		replica := s.view.Replicas[pod.Name]
-		heard := replica.Connected && replica.State != nil
-		if !routerRuns(pod) || (!heard && !pod.DeletionTimestamp.IsZero()) {
+		stateKnown := replica.Connected && replica.State != nil
+		if !routerRuns(pod) || (!stateKnown && !pod.DeletionTimestamp.IsZero()) {
 			continue
 		}
-		report := keyReport{name: pod.Name, heard: heard}
-		if heard {
-			report.keys, report.trouble = replica.State.Keys, replica.State.KeysError
+		report := keyReport{name: pod.Name, stateKnown: stateKnown}
+		if stateKnown {
+			report.keys, report.loadError = replica.State.Keys, replica.State.KeysError
 		}
 		out = append(out, report)
 	}

@@ -93,10 +93,10 @@ func keySet(cluster types.NamespacedName, from snapshot.IssuerSource, keys *issu
 }
 
 // issuerSource returns an event source that enqueues a WampCluster when the keys of one of its token issuers change.
-func (r *Reconciler) issuers() source.Source {
+func (r *Reconciler) issuerSource() source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Issuers.Subscribe(func(cluster types.NamespacedName) {
-			r.memories.mark(cluster)
+			r.memoryStore.markDirty(cluster)
 			queue.Add(ctrl.Request{NamespacedName: cluster})
 		})
 		return nil

@@ -59,32 +59,34 @@ func (r *Reconciler) copyKeys(ctx context.Context, s *scope) error {
 	if len(m.gossip.state.keys) == 0 || m.admin.value == nil {
 		return nil // there are no valid keys to back up
 	}
-	same := func() bool { return m.copy.gossip.equal(m.gossip.state) && bytes.Equal(m.copy.token, m.admin.value) }
-	if same() && s.now.Sub(m.copy.checked) < r.Resync {
+	same := func() bool {
+		return m.keysCopy.gossip.equal(m.gossip.state) && bytes.Equal(m.keysCopy.token, m.admin.value)
+	}
+	if same() && s.now.Sub(m.keysCopy.checked) < r.Resync {
 		return nil
 	}
-	there, taken, err := r.readKeysCopy(ctx, s)
+	existing, taken, err := r.readKeysCopy(ctx, s)
 	if err != nil {
 		return err
 	}
-	m.copy = keysCopy{checked: s.now}
+	m.keysCopy = keysCopy{checked: s.now}
 	if taken {
 		ctrl.LoggerFrom(ctx).Info("cannot keep a copy of the keys: the name of its Secret is taken", "secret", resource.KeysCopyName(s.name.Name))
-		m.copy.gossip, m.copy.token = m.gossip.state, m.admin.value
+		m.keysCopy.gossip, m.keysCopy.token = m.gossip.state, m.admin.value
 		return nil
 	}
-	if there != nil {
-		m.copy.token = there.Data[resource.AdminToken]
-		m.copy.gossip, _ = readGossipKey(there)
-		if same() && resource.HasCommonMetadata(there, s.cluster) {
+	if existing != nil {
+		m.keysCopy.token = existing.Data[resource.AdminToken]
+		m.keysCopy.gossip, _ = readGossipKey(existing)
+		if same() && resource.HasCommonMetadata(existing, s.cluster) {
 			return nil
 		}
 	}
 	desired := resource.KeysCopy(s.cluster, v1alpha1.FormatKeys(m.gossip.state.keys), m.admin.value, m.gossip.state.annotations())
 	if err := r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership); err != nil {
-		m.copy.checked = time.Time{}
+		m.keysCopy.checked = time.Time{}
 		return fmt.Errorf("applying Secret %s/%s: %w", s.name.Namespace, *desired.Name, err)
 	}
-	m.copy.gossip, m.copy.token = m.gossip.state, m.admin.value
+	m.keysCopy.gossip, m.keysCopy.token = m.gossip.state, m.admin.value
 	return nil
 }

@@ -26,44 +26,44 @@ import (
 const listenerWait = 10 * time.Second
 
 // listenerCheck caches the result of the last check of the listener's certificate and client CA.
-type listenerFiles struct {
+type listenerCheck struct {
 	// inputs identifies the WampCluster's generation and the Secret versions that were checked, and checkedAt is the time of
 	// the check.
-	of string
-	at time.Time
+	inputs    string
+	checkedAt time.Time
 	// problem says why the certificate or the client CA is unusable. It is nil if both are usable.
-	trouble *conditions.State
+	problem *conditions.State
 }
 
 // checkCertificates validates the listener's certificate and client CA, and sets s.listenerProblem. A new router does not
 // become ready without them. Running routers keep their last valid certificate until it expires. A certificate that
 // cert-manager has not issued yet is reported by [Reconciler.applyCertificate] instead.
 func (r *Reconciler) checkCertificates(ctx context.Context, s *scope) error {
-	m := &s.memory.files
+	m := &s.memory.listenerCheck
 	spec := s.cluster.Spec.Listener.TLS
 	if spec == nil {
-		*m = listenerFiles{}
+		*m = listenerCheck{}
 		return nil
 	}
 	maxAge := r.Resync
-	if m.trouble != nil {
+	if m.problem != nil {
 		maxAge = listenerWait
 	}
-	of := fmt.Sprintf("%d %s", s.cluster.Generation, s.memory.listener.seen())
-	if m.of != of || s.now.Sub(m.at) >= maxAge {
-		trouble, err := r.listenerTrouble(ctx, s, spec)
+	inputs := fmt.Sprintf("%d %s", s.cluster.Generation, s.memory.listener.latestVersions())
+	if m.inputs != inputs || s.now.Sub(m.checkedAt) >= maxAge {
+		problem, err := r.findListenerProblem(ctx, s, spec)
 		if err != nil {
 			return err
 		}
-		*m = listenerFiles{of: of, at: s.now, trouble: trouble}
+		*m = listenerCheck{inputs: inputs, checkedAt: s.now, problem: problem}
 	}
-	if s.files = m.trouble; s.files != nil {
+	if s.listenerProblem = m.problem; s.listenerProblem != nil {
 		s.requeueAfter(listenerWait)
 	}
 	return nil
 }
 
-func (r *Reconciler) listenerTrouble(ctx context.Context, s *scope, spec *v1alpha1.ListenerTLS) (*conditions.State, error) {
+func (r *Reconciler) findListenerProblem(ctx context.Context, s *scope, spec *v1alpha1.ListenerTLS) (*conditions.State, error) {
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.TLSSecretName(s.cluster)}
 	secret := &corev1.Secret{}
 	switch err := r.Live.Get(ctx, name, secret); {
@@ -73,19 +73,19 @@ func (r *Reconciler) listenerTrouble(ctx context.Context, s *scope, spec *v1alph
 		return nil, fmt.Errorf("reading Secret %s: %w", name, err)
 	}
 	if issued := spec.Certificate != nil; !issued || secret != nil && len(secret.Data[corev1.TLSCertKey]) > 0 {
-		if trouble := certificateTrouble(name, secret, issued, s.now); trouble != nil {
-			return trouble, nil
+		if problem := certificateProblem(name, secret, issued, s.now); problem != nil {
+			return problem, nil
 		}
 	}
 	if spec.ClientCA == nil {
 		return nil, nil
 	}
-	return r.clientCA(ctx, s, spec.ClientCA)
+	return r.clientCAProblem(ctx, s, spec.ClientCA)
 }
 
 // certificateProblem returns why the TLS certificate in secret is unusable, or nil if it is valid. secret is nil if it does
 // not exist. issued is true if cert-manager issues the certificate.
-func certificateTrouble(name types.NamespacedName, secret *corev1.Secret, issued bool, now time.Time) *conditions.State {
+func certificateProblem(name types.NamespacedName, secret *corev1.Secret, issued bool, now time.Time) *conditions.State {
 	state := func(reason, format string, args ...any) *conditions.State {
 		out := conditions.False(reason, fmt.Sprintf(format, args...))
 		return &out
@@ -118,7 +118,7 @@ func certificateTrouble(name types.NamespacedName, secret *corev1.Secret, issued
 }
 
 // clientCAProblem returns why routers cannot load the CA certificates that ca refers to, or nil if they can.
-func (r *Reconciler) clientCA(ctx context.Context, s *scope, ca *v1alpha1.ClientCA) (*conditions.State, error) {
+func (r *Reconciler) clientCAProblem(ctx context.Context, s *scope, ca *v1alpha1.ClientCA) (*conditions.State, error) {
 	kind, name, key := "Secret", ca.SecretName, cmp.Or(ca.Key, resource.ClientCAKey)
 	secret, configMap := &corev1.Secret{}, &corev1.ConfigMap{}
 	var object client.Object = secret
@@ -149,8 +149,8 @@ func (r *Reconciler) clientCA(ctx context.Context, s *scope, ca *v1alpha1.Client
 
 // preventsStart reports whether a problem with the listener's certificate or client CA is a reason not to start new routers.
 // That is true of every problem except an expired certificate. problem may be nil.
-func unusable(files *conditions.State) bool {
-	return files != nil && files.Reason != ReasonCertificateExpired
+func preventsStart(problem *conditions.State) bool {
+	return problem != nil && problem.Reason != ReasonCertificateExpired
 }
 
 // listenerSources identifies the Secrets or ConfigMaps from which a pod mounts the listener's certificate and client CA. A
@@ -192,9 +192,9 @@ func (r *Reconciler) awaitListenerFiles(ctx context.Context, s *scope) (*appsv1.
 		return nil, nil
 	}
 	err = r.checkCertificates(ctx, s)
-	if err != nil || !unusable(s.files) {
+	if err != nil || !preventsStart(s.listenerProblem) {
 		return nil, err
 	}
-	s.certificate = cmp.Or(s.certificate, s.files)
+	s.pendingCertificate = cmp.Or(s.pendingCertificate, s.listenerProblem)
 	return set, nil
 }

@@ -56,12 +56,12 @@ func TestCertificateTrouble(t *testing.T) {
 		"ended":           {secret(old, oldKey), ReasonCertificateExpired, "expired at 2030-01-01T03:04:05Z, and clients reject it"},
 		"not yet":         {secret(early, earlyKey), ReasonCertificateInvalid, "not valid before 2030-01-03T03:04:05Z"},
 	} {
-		got := certificateTrouble(types.NamespacedName{Namespace: "apps", Name: "web"}, c.secret, false, now)
+		got := certificateProblem(types.NamespacedName{Namespace: "apps", Name: "web"}, c.secret, false, now)
 		if got == nil && c.reason != "" || got != nil && (got.Reason != c.reason || !strings.Contains(got.Message, c.says)) {
 			t.Errorf("%s: %+v, want %s: %s", name, got, c.reason, c.says)
 		}
 	}
-	if got := certificateTrouble(types.NamespacedName{Namespace: "apps", Name: "web"}, secret(old, oldKey), true, now); !strings.Contains(got.Message, "see the log of cert-manager") {
+	if got := certificateProblem(types.NamespacedName{Namespace: "apps", Name: "web"}, secret(old, oldKey), true, now); !strings.Contains(got.Message, "see the log of cert-manager") {
 		t.Errorf("one that cert-manager issued: %+v", got)
 	}
 }

@@ -23,7 +23,7 @@ type listenerSecrets struct {
 }
 
 // secretVersion holds the first and the latest resourceVersion that the operator has seen of a Secret.
-type secretVersion struct{ first, now string }
+type secretVersion struct{ first, latest string }
 
 // listenerSecretNames returns the names of the Secrets with the listener's certificate and client CA.
 func listenerSecretNames(cluster *v1alpha1.WampCluster) (names []types.NamespacedName) {
@@ -40,7 +40,7 @@ func listenerSecretNames(cluster *v1alpha1.WampCluster) (names []types.Namespace
 }
 
 // track sets the Secrets whose versions are tracked, and forgets all others.
-func (l *listenerSecrets) follow(names []types.NamespacedName) {
+func (l *listenerSecrets) track(names []types.NamespacedName) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	next := make(map[types.NamespacedName]secretVersion, len(names))
@@ -52,30 +52,30 @@ func (l *listenerSecrets) follow(names []types.NamespacedName) {
 
 // recordChange records the new version of a Secret. It reports whether a tracked Secret has appeared or changed, so that the
 // WampCluster must be reconciled.
-func (l *listenerSecrets) note(change secrets.Change, now time.Time) bool {
+func (l *listenerSecrets) recordChange(change secrets.Change, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	v, followed := l.versions[change.Secret]
-	if !followed || change.Version == "" || change.Version == v.now {
+	if !followed || change.Version == "" || change.Version == v.latest {
 		return false
 	}
-	if v.now = change.Version; v.first == "" {
-		v.first = v.now
+	if v.latest = change.Version; v.first == "" {
+		v.first = v.latest
 	}
 	l.versions[change.Secret] = v
-	if v.first != v.now {
+	if v.first != v.latest {
 		l.changed = now
 	}
 	return true
 }
 
 // latestVersions returns the latest resourceVersions of the tracked Secrets, joined into one string.
-func (l *listenerSecrets) seen() string {
+func (l *listenerSecrets) latestVersions() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var all []string
 	for name, v := range l.versions {
-		all = append(all, name.Name+"-"+v.now)
+		all = append(all, name.Name+"-"+v.latest)
 	}
 	slices.Sort(all)
 	return strings.Join(all, ".")
@@ -83,16 +83,16 @@ func (l *listenerSecrets) seen() string {
 
 // lastChange returns the resourceVersions of the tracked Secrets as one string, and the time of their last change. Both are
 // zero if no Secret has changed since this process began to track it.
-func (l *listenerSecrets) state() (versions string, changed time.Time) {
+func (l *listenerSecrets) lastChange() (versions string, changed time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var all []string
-	news := false
+	anyChanged := false
 	for name, v := range l.versions {
-		all = append(all, name.Name+"-"+v.now)
-		news = news || v.first != v.now
+		all = append(all, name.Name+"-"+v.latest)
+		anyChanged = anyChanged || v.first != v.latest
 	}
-	if !news {
+	if !anyChanged {
 		return "", time.Time{}
 	}
 	slices.Sort(all)

@@ -15,27 +15,27 @@ func TestListenerSecrets(t *testing.T) {
 	tls, other := types.NamespacedName{Namespace: "apps", Name: "tls"}, types.NamespacedName{Namespace: "apps", Name: "other"}
 	now := time.Unix(1000, 0)
 	note := func(name types.NamespacedName, version string) bool {
-		return l.note(secrets.Change{Secret: name, Version: version}, now)
+		return l.recordChange(secrets.Change{Secret: name, Version: version}, now)
 	}
-	state := func() string { versions, _ := l.state(); return versions }
-	l.follow([]types.NamespacedName{tls})
+	state := func() string { versions, _ := l.lastChange(); return versions }
+	l.track([]types.NamespacedName{tls})
 	if note(tls, "") || note(other, "7") || state() != "" {
 		t.Error("what is not there, or not followed, is news")
 	}
-	if !note(tls, "1") || note(tls, "1") || state() != "" || l.seen() != "tls-1" {
+	if !note(tls, "1") || note(tls, "1") || state() != "" || l.latestVersions() != "tls-1" {
 		t.Error("what is there from the beginning is looked at once, and no pod is annotated for it")
 	}
 	if !note(tls, "2") || state() != "tls-2" {
 		t.Errorf("a changed certificate is no news: %q", state())
 	}
-	if _, changed := l.state(); !changed.Equal(now) {
+	if _, changed := l.lastChange(); !changed.Equal(now) {
 		t.Errorf("it changed at %s", changed)
 	}
-	l.follow([]types.NamespacedName{tls, other})
+	l.track([]types.NamespacedName{tls, other})
 	if !note(other, "7") || state() != "other-7.tls-2" {
 		t.Errorf("one more that is followed: %q", state())
 	}
-	l.follow(nil)
+	l.track(nil)
 	if state() != "" || note(tls, "3") {
 		t.Error("what is not followed any more is news")
 	}

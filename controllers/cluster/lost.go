@@ -34,13 +34,13 @@ func isSuspected(pod *corev1.Pod, view routerstate.View) bool {
 // operatorMayBeCutOff reports whether the operator may be on the minority side of a network partition. That is the case if
 // some unreachable pod is still Ready (see isSuspected), and the unreachable routers that are not marked as lost could form
 // a majority.
-func mayServeUnheard(s *scope) bool {
+func operatorMayBeCutOff(s *scope) bool {
 	suspected := false
 	silent := 0
 	for i := range s.pods {
 		pod := &s.pods[i]
 		suspected = suspected || isSuspected(pod, s.view)
-		if routerRuns(pod) && !heard(s.view.Replicas[pod.Name]) && !lostrouters.Lost(pod) {
+		if routerRuns(pod) && !hasState(s.view.Replicas[pod.Name]) && !lostrouters.Lost(pod) {
 			silent++
 		}
 	}
@@ -60,7 +60,7 @@ func isLostToMostNodes(s *scope, lost *corev1.Pod) bool {
 			witnesses = append(witnesses, pod)
 		}
 	}
-	return 2*s.nodesWithOwn(witnesses) > max(s.nodesWithOwn(all), 2)
+	return 2*s.countNodesWithOperator(witnesses) > max(s.countNodesWithOperator(all), 2)
 }
 
 // lostRouters returns a condition state whose message names the unreachable routers, their nodes and the remedy. It returns
@@ -76,17 +76,17 @@ func lostRouters(s *scope) *conditions.State {
 		switch {
 		case isOverdue(pod, s.now) || isSuspected(pod, s.view) || lostrouters.Lost(pod):
 			lost = append(lost, pod)
-		case heard(s.view.Replicas[pod.Name]):
+		case hasState(s.view.Replicas[pod.Name]):
 			reached = append(reached, pod)
 		}
 	}
 	if len(lost) == 0 {
 		return nil
 	}
-	onLargerSide := s.nodesWithOwn(reached) > len(nodesOf(lost))
+	onLargerSide := s.countNodesWithOperator(reached) > len(nodesOf(lost))
 	var dead []*corev1.Pod
 	for _, pod := range lost {
-		wait := lostrouters.Unconfirmed(pod, s.now)
+		wait := lostrouters.TimeUntilConfirmed(pod, s.now)
 		switch {
 		case wait > 0 && !onLargerSide:
 			s.requeueAfter(wait)
@@ -94,12 +94,12 @@ func lostRouters(s *scope) *conditions.State {
 			dead = append(dead, pod)
 		}
 	}
-	message := "Unreachable: " + withNodes(lost) + "."
+	message := "Unreachable: " + describePods(lost) + "."
 	if len(dead) == len(lost) {
 		message += " Check the node and its network: kubectl describe node " + strings.Join(nodesOf(lost), " ") + "."
 	} else {
 		message += fmt.Sprintf(" Reachable: %s. The operator itself may be cut off, so check the nodes and the pod network of both sides: kubectl describe node %s.",
-			cmp.Or(withNodes(reached), "no router"), strings.Join(nodesOf(slices.Concat(lost, reached)), " "))
+			cmp.Or(describePods(reached), "no router"), strings.Join(nodesOf(slices.Concat(lost, reached)), " "))
 	}
 	if len(dead) > 0 {
 		message += fmt.Sprintf(" If the node is shut down, its routers start elsewhere after: kubectl taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute",
@@ -109,7 +109,7 @@ func lostRouters(s *scope) *conditions.State {
 }
 
 // describePods formats pods as a comma-separated list of "POD on node NODE".
-func withNodes(pods []*corev1.Pod) string {
+func describePods(pods []*corev1.Pod) string {
 	names := make([]string, len(pods))
 	for i, pod := range pods {
 		names[i] = pod.Name + " on node " + pod.Spec.NodeName
@@ -119,7 +119,7 @@ func withNodes(pods []*corev1.Pod) string {
 
 // countNodesWithOperator returns the number of distinct nodes that run one of pods or this operator. It returns 0 if pods is
 // empty.
-func (s *scope) nodesWithOwn(pods []*corev1.Pod) int {
+func (s *scope) countNodesWithOperator(pods []*corev1.Pod) int {
 	nodes := nodesOf(pods)
 	if len(nodes) == 0 || s.ownNode == "" || slices.Contains(nodes, s.ownNode) {
 		return len(nodes)

@@ -89,7 +89,7 @@ func TestStatusBlamesOnlyNodesThatAreKnownToBeLost(t *testing.T) {
 		{"SXX", metav1.ConditionTrue, "node1 node2", "node1 node2"},
 	} {
 		s := partitioned(test.routers)
-		o := observation{desired: int32(len(s.pods)), view: s.view, pods: podStates(s.pods, s.now), lost: lostRouters(s), mayServeUnheard: mayServeUnheard(s)}
+		o := observation{desired: int32(len(s.pods)), view: s.view, pods: podStates(s.pods, s.now), lost: lostRouters(s), operatorMayBeCutOff: operatorMayBeCutOff(s)}
 		for i := range o.pods {
 			o.pods[i].ready = o.pods[i].ready && !isCutOff(s.view, o.pods[i].name)
 		}
@@ -188,7 +188,7 @@ func TestScalingKeepsTheMajorityThatIsNotHeard(t *testing.T) {
 		// A new router starts on the operator's side.
 		s := partitioned(routers + "m")
 		s.memory.routers = int32(size)
-		step = scaling.Next(scaling.State{Desired: size + 1, Size: size + 1, Count: size, LastVotes: true, Pods: scalingPods(s)})
+		step = scaling.Next(scaling.State{Desired: size + 1, Size: size + 1, Count: size, LastHasVoted: true, Pods: scalingPods(s)})
 		if 2*silent <= step.Count {
 			t.Errorf("%s grows with %+v", routers, step)
 		}

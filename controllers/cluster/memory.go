@@ -18,7 +18,7 @@ import (
 type memory struct {
 	uid types.UID
 	// firstReconcile is the time at which this process first reconciled the WampCluster.
-	began time.Time
+	firstReconcile time.Time
 	// adopted is true once adoptOrphans has found no more objects to adopt.
 	adopted bool
 	// secretsGeneration is the WampCluster's generation when its own Secrets were last read. A new generation may change
@@ -39,7 +39,7 @@ type memory struct {
 	routers  int32
 	compiler snapshot.Compiler
 	compiled *snapshot.Snapshot
-	pace     pace
+	throttle throttle
 	secrets  secretCache
 	listener listenerSecrets
 	// unsupported records the fields and values that routers have refused, so that objects which use them are left out of
@@ -47,8 +47,8 @@ type memory struct {
 	unsupported unsupported
 	// salt is the salt in the credentials Secret. previousCredentials is that Secret's content at the operator's start. It
 	// is kept only until restoreSnapshot has used it.
-	salt string
-	left []byte
+	salt                string
+	previousCredentials []byte
 	// issuerKeys are the public keys of token issuers that were last published to the routers.
 	issuerKeys snapshot.Secrets
 	// unknownKeys is the set of router reports about unknown token keys that have already triggered a refresh of the
@@ -56,19 +56,19 @@ type memory struct {
 	unknownKeys map[unknownKey]bool
 
 	// ownSecretsChanged is true if one of the Secrets that the operator writes has been changed or deleted.
-	ownSecrets         atomic.Bool
-	copy               keysCopy
+	ownSecretsChanged  atomic.Bool
+	keysCopy           keysCopy
 	gossip             gossipKey
 	admin, credentials credential
 	certificate        issuance
-	files              listenerFiles
-	refused            refusedPod
+	listenerCheck      listenerCheck
+	missingPods        missingPods
 	rejected           *rejectedPod
 	refreshes          map[types.UID]volumeRefreshes
 	rollout            rollout
-	scale              scale
-	founding           founding
-	room               roomSearch
+	scale              scaleState
+	bootstrap          bootstrapState
+	repairCheck        capacityCheck
 	conflicts          conflicts
 	churn              churn
 	// refusedObjects maps "KIND NAME" to the API server's refusal of an optional object, such as the PodMonitor.
@@ -76,20 +76,20 @@ type memory struct {
 	// These timers measure how long the serving routers have disagreed (disagreeing), two routers have been disconnected
 	// from each other (split), a starting router has waited for its peers (waiting), and all pods have been ready and up to
 	// date while a router needs another node (repairable).
-	disagreeing, split, waiting, repairable spell
+	disagreeing, split, waiting, repairable conditionTimer
 	// failingSince is when reconciles began to fail. It is zero if the last reconcile succeeded.
 	failingSince time.Time
 }
 
 // memoryStore holds the in-memory state of each WampCluster. It is safe for concurrent use.
-type memories struct {
+type memoryStore struct {
 	mu       sync.Mutex
 	clusters map[types.NamespacedName]*memory
 }
 
 // getOrCreate returns the in-memory state of a WampCluster. A WampCluster that was recreated with a new UID gets a fresh
 // state.
-func (m *memories) of(name types.NamespacedName, uid types.UID) *memory {
+func (m *memoryStore) getOrCreate(name types.NamespacedName, uid types.UID) *memory {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.clusters == nil {
@@ -105,7 +105,7 @@ func (m *memories) of(name types.NamespacedName, uid types.UID) *memory {
 }
 
 // uidOf returns the UID of the named WampCluster. It reports false if this process has no state for it.
-func (m *memories) uidOf(name types.NamespacedName) (types.UID, bool) {
+func (m *memoryStore) uidOf(name types.NamespacedName) (types.UID, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	have := m.clusters[name]
@@ -116,7 +116,7 @@ func (m *memories) uidOf(name types.NamespacedName) (types.UID, bool) {
 }
 
 // markDirty makes the next reconcile of the named WampCluster compile its snapshot again.
-func (m *memories) mark(name types.NamespacedName) {
+func (m *memoryStore) markDirty(name types.NamespacedName) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if have := m.clusters[name]; have != nil {
@@ -125,16 +125,16 @@ func (m *memories) mark(name types.NamespacedName) {
 }
 
 // secretChanged records a change of a watched Secret, and reports whether the named WampCluster must be reconciled.
-func (m *memories) secretChanged(name types.NamespacedName, change secrets.Change, now time.Time) bool {
+func (m *memoryStore) secretChanged(name types.NamespacedName, change secrets.Change, now time.Time) bool {
 	m.mu.Lock()
 	have := m.clusters[name]
 	m.mu.Unlock()
 	if have == nil {
 		return false
 	}
-	wake := have.listener.note(change, now)
+	wake := have.listener.recordChange(change, now)
 	if slices.Contains(ownSecretNames(name), change.Secret) {
-		have.ownSecrets.Store(true)
+		have.ownSecretsChanged.Store(true)
 		wake = true
 	}
 	if !have.secrets.changed(change) {
@@ -145,7 +145,7 @@ func (m *memories) secretChanged(name types.NamespacedName, change secrets.Chang
 }
 
 // forget drops the state of the named WampCluster and returns its UID. It reports false if there was no state.
-func (m *memories) forget(name types.NamespacedName) (types.UID, bool) {
+func (m *memoryStore) forget(name types.NamespacedName) (types.UID, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	have := m.clusters[name]

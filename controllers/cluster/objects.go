@@ -71,7 +71,7 @@ func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 		return r.resize(ctx, s, held)
 	}
 	image := r.imageOf(s.cluster)
-	parts, err := r.partsInPods(ctx, s, image)
+	parts, err := r.partsToMount(ctx, s, image)
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (r *Reconciler) resize(ctx context.Context, s *scope, set *appsv1.StatefulS
 }
 
 // applyDisruptionBudget applies the PodDisruptionBudget, or deletes it if the spec disables it.
-func (r *Reconciler) disruptionBudget(ctx context.Context, s *scope) error {
+func (r *Reconciler) applyDisruptionBudget(ctx context.Context, s *scope) error {
 	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.PodDisruptionBudgetName(s.name.Name)}
 	object := "PodDisruptionBudget " + name.Name
 	removal := "the deletion of " + object
@@ -137,7 +137,7 @@ func (r *Reconciler) disruptionBudget(ctx context.Context, s *scope) error {
 // applyNetworkPolicy applies the NetworkPolicy, or deletes it if the spec disables it. If the API server refuses the policy,
 // that is normally only a warning. It is an error if the spec lists the allowed peers, because routers would otherwise
 // accept connections that the user has excluded.
-func (r *Reconciler) networkPolicy(ctx context.Context, s *scope) error {
+func (r *Reconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
 	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.NetworkPolicyName(s.name.Name)}
 	object := "NetworkPolicy " + name.Name
 	apply := func() error {

@@ -35,7 +35,7 @@ type observation struct {
 	// gracePeriod, or "".
 	disagreement string
 	// joinOverdue is true if starting routers have been waiting for their peers for at least lookupTimeout.
-	waitsLong bool
+	joinOverdue bool
 	// split is true if two routers both report to the operator, but have been disconnected from each other for
 	// lookupTimeout.
 	split bool
@@ -44,23 +44,23 @@ type observation struct {
 	rotation, keyMismatch string
 	// listenerProblem says why the listener's certificate or client CA is missing, invalid or expired. It is nil if both are
 	// usable. No pod starts without these files.
-	files *conditions.State
+	listenerProblem *conditions.State
 	// pendingCertificate says why the pods wait for a certificate: cert-manager has not issued it, or a new pod template
 	// refers to unusable TLS files. It is nil if they do not wait.
-	uncertified *conditions.State
-	problem     *conditions.State
+	pendingCertificate *conditions.State
+	problem            *conditions.State
 	// createError is the StatefulSet controller's explanation of why it cannot create a pod. It is set only after pods have
 	// been missing for gracePeriod.
-	refusal string
+	createError string
 	// rejected is a pod of the latest template that a kubelet has refused to admit, or nil.
 	rejected *rejectedPod
 	// lost names the routers that do not respond and their nodes. It is nil if there are none.
 	lost *conditions.State
 	// operatorMayBeCutOff is true if the routers that the operator cannot reach may be a serving majority on the other side
 	// of a partition. Their pods are not counted as ready.
-	mayServeUnheard bool
+	operatorMayBeCutOff bool
 	// blocker is the cause that blocks a rollout or keeps a router pod from starting, or nil.
-	hold *hold
+	blocker *blocker
 	// refusedObjects is the status text with a warning for each optional object, such as the PodMonitor, that the API server
 	// refuses.
 	refusedObjects string
@@ -70,7 +70,7 @@ type observation struct {
 	paused bool
 	// previous maps condition types to their state in the stored status. It is set only while a ready router has not sent
 	// its first report, so that an operator that has just started leaves the conditions about routers unchanged.
-	last map[string]conditions.State
+	previous map[string]conditions.State
 }
 
 // podState summarizes a router pod for the status. Terminating pods have none.
@@ -81,7 +81,7 @@ type podState struct {
 	// fresh is true if the pod was created after this process first reconciled the WampCluster.
 	fresh bool
 	// problem says why the pod does not start, according to its status. It is empty during a normal start.
-	trouble string
+	problem string
 	// stuck is true if the pod cannot start until a user changes something.
 	stuck bool
 	// stalled is true if the pod's router was ready, has not been restarted since, and is no longer ready.
@@ -89,7 +89,7 @@ type podState struct {
 }
 
 // awaitsFirstReport reports whether the operator still waits for the first state report of any ready router.
-func (o observation) listening() bool {
+func (o observation) awaitsFirstReport() bool {
 	return slices.ContainsFunc(o.pods, func(p podState) bool {
 		replica := o.view.Replicas[p.name]
 		return p.ready && replica.State == nil && (replica.Trouble == "" || o.view.Reachability == routerstate.Unknown)
@@ -107,7 +107,7 @@ func (o observation) ready() (n int32) {
 
 // newUnreportedRouter returns the name of a newly created, ready router that has not reported its state yet, or "". The
 // stored status predates such a router, and so does not apply to it.
-func (o observation) unheard() string {
+func (o observation) newUnreportedRouter() string {
 	for _, p := range o.pods {
 		if replica := o.view.Replicas[p.name]; p.fresh && p.ready && replica.State == nil && replica.Trouble == "" {
 			return p.name
@@ -117,10 +117,10 @@ func (o observation) unheard() string {
 }
 
 // readinessMessage returns a status message with the number of ready routers.
-func (o observation) readiness() string {
+func (o observation) readinessMessage() string {
 	ready := o.ready()
 	switch {
-	case o.mayServeUnheard && ready == 0:
+	case o.operatorMayBeCutOff && ready == 0:
 		return "The operator reaches no ready router, but Kubernetes calls unreachable ones ready."
 	case ready > max(1, o.desired):
 		return fmt.Sprintf("%d routers are ready.", ready)
@@ -135,12 +135,12 @@ func (o observation) readiness() string {
 }
 
 // unreadyMessage returns a status message that explains why a router pod is missing or not ready, or "" if all are ready.
-func (o observation) waiting() string {
-	if o.uncertified != nil {
-		return o.uncertified.Message
+func (o observation) unreadyMessage() string {
+	if o.pendingCertificate != nil {
+		return o.pendingCertificate.Message
 	}
 	if o.lost != nil {
-		return cmp.Or(o.minority(), o.lost.Message)
+		return cmp.Or(o.minorityMessage(), o.lost.Message)
 	}
 	if o.rejected != nil {
 		return o.rejected.message()
@@ -150,17 +150,17 @@ func (o observation) waiting() string {
 		if p.ready {
 			continue
 		}
-		if unusable(o.files) {
-			return o.files.Message
+		if preventsStart(o.listenerProblem) {
+			return o.listenerProblem.Message
 		}
-		if p.trouble != "" {
-			return "Pod " + p.name + ": " + p.trouble
+		if p.problem != "" {
+			return "Pod " + p.name + ": " + p.problem
 		}
-		if why := o.unjoined(p.name); why != "" {
+		if why := o.joinMessage(p.name); why != "" {
 			return why
 		}
 		if isInMinority(o.view.Replicas[p.name]) {
-			return o.minority()
+			return o.minorityMessage()
 		}
 		if first == "" && p.stalled {
 			first = fmt.Sprintf("The router of pod %s fails its readiness probe: check its CPU, its log and node %s.", p.name, p.node)
@@ -170,17 +170,17 @@ func (o observation) waiting() string {
 		}
 	}
 	if first == "" && int32(len(o.pods)) < o.desired {
-		return podsMissing(len(o.pods), int(o.desired), o.cluster, o.refusal)
+		return podsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)
 	}
 	return first
 }
 
 // podsMissing returns the status message for a StatefulSet with too few pods. createError is the cause, or "" if unknown.
-func podsMissing(there, wanted int, set, refusal string) string {
-	if refusal != "" {
-		return fmt.Sprintf("%d of %d pods exist, and Kubernetes cannot create another: %s", there, wanted, sentence(refusal))
+func podsMissing(existing, wanted int, set, createError string) string {
+	if createError != "" {
+		return fmt.Sprintf("%d of %d pods exist, and Kubernetes cannot create another: %s", existing, wanted, sentence(createError))
 	}
-	return fmt.Sprintf("%d of %d pods exist: if this persists, see kubectl describe statefulset %s.", there, wanted, set)
+	return fmt.Sprintf("%d of %d pods exist: if this persists, see kubectl describe statefulset %s.", existing, wanted, set)
 }
 
 // warnings returns a status message about the first ready router that has warnings about its snapshot. The message quotes
@@ -203,14 +203,14 @@ func (o observation) warnings() string {
 // scalingProgress returns the status message of a scaling step, including why a pod is missing or not ready.
 func (o observation) scalingProgress() string {
 	unready := slices.ContainsFunc(o.pods, func(p podState) bool { return !p.ready })
-	if !unready && o.refusal == "" {
+	if !unready && o.createError == "" {
 		return o.scaling.message
 	}
-	return strings.TrimSpace(o.scaling.message + " " + o.waiting())
+	return strings.TrimSpace(o.scaling.message + " " + o.unreadyMessage())
 }
 
 // scaleDownMessage returns a status message with the number of routers that exceed spec.replicas.
-func (o observation) stopping() string {
+func (o observation) scaleDownMessage() string {
 	if n := len(o.pods) - int(o.desired); n != 1 {
 		return fmt.Sprintf("%d routers remain to be stopped.", n)
 	}
@@ -218,31 +218,31 @@ func (o observation) stopping() string {
 }
 
 // rolloutMessage returns a status message with the progress of the rolling update.
-func (o observation) replacing() string {
-	switch there := int32(len(o.pods)); {
+func (o observation) rolloutMessage() string {
+	switch existing := int32(len(o.pods)); {
 	case !o.unobserved:
-	case there != o.desired:
-		return fmt.Sprintf("The number of routers is changing from %d to %d.", there, o.desired)
+	case existing != o.desired:
+		return fmt.Sprintf("The number of routers is changing from %d to %d.", existing, o.desired)
 	default:
 		return fmt.Sprintf("The spec has changed, and Kubernetes has not processed StatefulSet %s yet.", o.cluster)
 	}
 	why := o.decision.message
 	if why == "" {
-		why = o.waiting()
+		why = o.unreadyMessage()
 	}
 	return strings.TrimSpace(fmt.Sprintf("%d of %d routers remain to be replaced. %s", o.outdated, o.desired, why))
 }
 
 // podStates returns a podState for each pod that is not terminating. Pods created after firstReconcile are marked as fresh.
-func podStates(pods []corev1.Pod, began time.Time) (out []podState) {
+func podStates(pods []corev1.Pod, firstReconcile time.Time) (out []podState) {
 	for i := range pods {
 		pod := &pods[i]
 		if !pod.DeletionTimestamp.IsZero() {
 			continue
 		}
-		text, stuck := trouble(pod)
+		text, stuck := podProblem(pod)
 		out = append(out, podState{
-			name: pod.Name, ip: pod.Status.PodIP, ready: isReady(pod), fresh: pod.CreationTimestamp.After(began), trouble: text, stuck: stuck,
+			name: pod.Name, ip: pod.Status.PodIP, ready: isReady(pod), fresh: pod.CreationTimestamp.After(firstReconcile), problem: text, stuck: stuck,
 			node: pod.Spec.NodeName, stalled: isStalled(pod),
 		})
 	}
@@ -271,7 +271,7 @@ func isStalled(pod *corev1.Pod) bool {
 
 // crashLoopRestarts is the restart count from which a router is reported as crashing even while its container is not in
 // CrashLoopBackOff, but has just terminated or is starting again.
-const crashes = 3
+const crashLoopRestarts = 3
 
 // healthyRun is the length of a run after which the kubelet resets a container's back-off.
 const healthyRun = 10 * time.Minute
@@ -282,12 +282,12 @@ func crashesRepeatedly(c corev1.ContainerStatus) bool {
 	last := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)
 	// A container that could not be started has the start time 1970, or none.
 	ranLong := last != nil && last.StartedAt.Unix() > 0 && last.FinishedAt.Sub(last.StartedAt.Time) > healthyRun
-	return c.RestartCount >= crashes && !ranLong
+	return c.RestartCount >= crashLoopRestarts && !ranLong
 }
 
 // podProblem returns a message that explains why a pod does not start, or "" if it is starting normally. stuck is true if
 // the problem will not end without a user's action. An unschedulable pod is not stuck, because a node may be added.
-func trouble(pod *corev1.Pod) (text string, stuck bool) {
+func podProblem(pod *corev1.Pod) (text string, stuck bool) {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
 			return "cannot be scheduled: " + sentence(c.Message), false
@@ -299,7 +299,7 @@ func trouble(pod *corev1.Pod) (text string, stuck bool) {
 		}
 		waiting := c.State.Waiting
 		switch {
-		case waiting != nil && waiting.Reason == "CrashLoopBackOff", crashesRepeatedly(c) && !stands(c):
+		case waiting != nil && waiting.Reason == "CrashLoopBackOff", crashesRepeatedly(c) && !hasStarted(c):
 			why := ": see its log."
 			if last := c.LastTerminationState.Terminated; last != nil {
 				why = fmt.Sprintf(" with exit code %d: see its log.", last.ExitCode)
@@ -308,33 +308,33 @@ func trouble(pod *corev1.Pod) (text string, stuck bool) {
 				}
 			}
 			return "the router keeps crashing" + why, crashesRepeatedly(c)
-		case waiting == nil || slices.Contains(starting, waiting.Reason):
+		case waiting == nil || slices.Contains(startingReasons, waiting.Reason):
 			continue
-		case slices.Contains(imageMissing, waiting.Reason):
+		case slices.Contains(imagePullReasons, waiting.Reason):
 			return fmt.Sprintf("cannot pull the image %s (%s): %s", c.Image, waiting.Reason, sentence(waiting.Message)), true
 		}
 		return waiting.Reason + ": " + sentence(waiting.Message), waiting.Reason == "CreateContainerConfigError"
 	}
-	return besides(pod)
+	return sidecarProblem(pod)
 }
 
 // Reasons of a container's Waiting state: those of a normal start, and those of an image that cannot be pulled.
 var (
-	starting     = []string{"", "ContainerCreating", "PodInitializing"}
-	imageMissing = []string{
+	startingReasons  = []string{"", "ContainerCreating", "PodInitializing"}
+	imagePullReasons = []string{
 		"ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull",
 		"ImageInspectError", "RegistryUnavailable", "SignatureValidationFailed",
 	}
 )
 
 // sidecarProblem is like podProblem for the pod's other containers, such as a sidecar that a service mesh has injected.
-func besides(pod *corev1.Pod) (text string, stuck bool) {
+func sidecarProblem(pod *corev1.Pod) (text string, stuck bool) {
 	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		waiting := c.State.Waiting
 		switch {
-		case c.Name == resource.ContainerName || waiting == nil || slices.Contains(starting, waiting.Reason):
+		case c.Name == resource.ContainerName || waiting == nil || slices.Contains(startingReasons, waiting.Reason):
 			continue
-		case slices.Contains(imageMissing, waiting.Reason):
+		case slices.Contains(imagePullReasons, waiting.Reason):
 			return fmt.Sprintf("cannot pull the image %s of container %s (%s): %s", c.Image, c.Name, waiting.Reason, sentence(waiting.Message)), true
 		}
 		return fmt.Sprintf("container %s is not running (%s): %s", c.Name, waiting.Reason, sentence(waiting.Message)), waiting.Reason == "CreateContainerConfigError"
@@ -343,7 +343,7 @@ func besides(pod *corev1.Pod) (text string, stuck bool) {
 }
 
 // hasStarted reports whether a container is running and has passed its startup probe.
-func stands(c corev1.ContainerStatus) bool {
+func hasStarted(c corev1.ContainerStatus) bool {
 	return c.State.Waiting == nil && c.State.Terminated == nil && (c.Started == nil || *c.Started)
 }
 

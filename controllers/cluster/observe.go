@@ -53,7 +53,7 @@ func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 func (r *Reconciler) reviewSnapshot(_ context.Context, s *scope) error {
 	if released := r.snapshots().ReleaseRealms(s.name, runningHashes(s)); r.updateUnsupported(s) || released {
 		s.memory.dirty.Store(true)
-		s.requeueAfter(paceMin)
+		s.requeueAfter(throttleMin)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ type refusedObject struct {
 // applyOptional calls apply for an object without which routers can run. If the API server refuses the object, applyOptional
 // records a warning instead of returning the error. The warning contains object, which is the kind and name, and
 // consequence, which describes the effect on users.
-func (r *Reconciler) applyOptional(s *scope, object, loss string, apply func() error) error {
+func (r *Reconciler) applyOptional(s *scope, object, consequence string, apply func() error) error {
 	last, refused := s.memory.refusedObjects[object]
 	if refused && s.now.Before(last.retry) && last.generation == s.cluster.Generation {
 		return nil
@@ -40,11 +40,11 @@ func (r *Reconciler) applyOptional(s *scope, object, loss string, apply func() e
 		}
 		return err
 	}
-	warning := fmt.Sprintf("Kubernetes refuses %s, so %s: %s", object, loss, sentence(err.Error()))
+	warning := fmt.Sprintf("Kubernetes refuses %s, so %s: %s", object, consequence, sentence(err.Error()))
 	s.memory.refusedObjects[object] = refusedObject{warning: warning, retry: s.now.Add(r.Resync), generation: s.cluster.Generation}
 	if !refused {
 		event := conditions.Event{Type: corev1.EventTypeWarning, Reason: reasonObjectRefused, Action: "Apply", Note: warning}
-		s.events = append(s.events, podEvent{Event: event})
+		s.events = append(s.events, pendingEvent{Event: event})
 	}
 	return nil
 }

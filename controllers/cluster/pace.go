@@ -4,28 +4,28 @@ import "time"
 
 // throttle limits how often a snapshot is compiled. An isolated change is compiled at once, and further changes in quick
 // succession at growing intervals. So 5,000 objects applied in a row yield only a few snapshots.
-type pace struct {
+type throttle struct {
 	last     time.Time
 	interval time.Duration
 }
 
 const (
-	paceMin = 100 * time.Millisecond
-	paceMax = 2 * time.Second
+	throttleMin = 100 * time.Millisecond
+	throttleMax = 2 * time.Second
 )
 
 // wait returns how long the next compilation of the snapshot has to wait.
-func (p *pace) wait(now time.Time) time.Duration {
+func (p *throttle) wait(now time.Time) time.Duration {
 	return max(0, p.interval-now.Sub(p.last))
 }
 
 // done records that a snapshot was compiled at now. It doubles the interval up to throttleMax, or resets it after a quiet
 // period.
-func (p *pace) done(now time.Time) {
-	if now.Sub(p.last) > 2*paceMax {
-		p.interval = paceMin
+func (p *throttle) done(now time.Time) {
+	if now.Sub(p.last) > 2*throttleMax {
+		p.interval = throttleMin
 	} else {
-		p.interval = min(max(2*p.interval, paceMin), paceMax)
+		p.interval = min(max(2*p.interval, throttleMin), throttleMax)
 	}
 	p.last = now
 }

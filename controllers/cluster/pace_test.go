@@ -17,7 +17,7 @@ import (
 // compilations; and after a pause the next one does not wait again.
 func TestPace(t *testing.T) {
 	now := time.Unix(1000, 0)
-	var p pace
+	var p throttle
 	compilations := 0
 	for range 5000 {
 		if p.wait(now) == 0 {
@@ -34,7 +34,7 @@ func TestPace(t *testing.T) {
 		t.Errorf("a change after a pause waits %s", wait)
 	}
 	p.done(now)
-	if wait := p.wait(now); wait != paceMin {
+	if wait := p.wait(now); wait != throttleMin {
 		t.Errorf("the one after it waits %s", wait)
 	}
 }
@@ -50,7 +50,7 @@ func TestNewGenerationIsNotPaced(t *testing.T) {
 		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &memory{generation: 1, compiled: &snapshot.Snapshot{}}, now: time.Unix(1000, 0)}
 		s.cluster.Generation = generation
 		s.memory.dirty.Store(true)
-		s.memory.pace.done(s.now)
+		s.memory.throttle.done(s.now)
 		err := r.compileSnapshot(t.Context(), s)
 		if !errors.Is(err, want) {
 			t.Errorf("generation %d: got %v, want %v", generation, err, want)

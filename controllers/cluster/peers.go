@@ -23,18 +23,18 @@ const (
 	founderAfter = 30 * time.Second
 	// founderAfterUnreachable replaces founderAfter while a running router is unreachable. It is longer, because that router
 	// may still serve clients on a disconnected node.
-	founderUnheard = 2 * time.Minute
+	founderAfterUnreachable = 2 * time.Minute
 )
 
 // bootstrapState tracks, across reconciles, the start of a cluster in which all routers wait for their peers.
-type founding struct {
+type bootstrapState struct {
 	// since is when routers began to wait for their peers with no router serving. It is zero if they are not waiting.
 	since time.Time
 	// founder is the member name of the router that was selected to start without the others, or "". A restart changes a
 	// router's member name.
 	founder string
 	// peersVersion summarizes the latest content of peers.yaml. refreshVolumes writes it to a pod annotation.
-	told string
+	peersVersion string
 }
 
 // routerPeers returns the content of peers.yaml: the number of routers to expect, the address at which they find each other,
@@ -44,18 +44,18 @@ func (r *Reconciler) routerPeers(ctx context.Context, s *scope) (*v1alpha1.Route
 	if err != nil {
 		return nil, err
 	}
-	replicas, err := r.routersAtMost(ctx, s)
+	replicas, err := r.maxRouters(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	m := &s.memory.founding
+	m := &s.memory.bootstrap
 	before := m.founder
 	if m.founder = chooseFounder(s); m.founder != "" && m.founder != before {
 		ctrl.LoggerFrom(ctx).Info("no router is serving: selected one to start without the others", "member", m.founder)
 	}
-	if told := fmt.Sprintf("%d %s %s", replicas, address, m.founder); told != m.told {
-		m.told = told
-		s.requeueAfter(settle) // the next reconcile refreshes peers.yaml in the waiting pods
+	if version := fmt.Sprintf("%d %s %s", replicas, address, m.founder); version != m.peersVersion {
+		m.peersVersion = version
+		s.requeueAfter(settleDelay) // the next reconcile refreshes peers.yaml in the waiting pods
 	}
 	return resource.RouterPeers(s.cluster, replicas, address, m.founder), nil
 }
@@ -66,7 +66,7 @@ func (r *Reconciler) routerPeers(ctx context.Context, s *scope) (*v1alpha1.Route
 func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error) {
 	service := &corev1.Service{}
 	err := r.applier.Apply(ctx, s.cluster, resource.PeersService(s.cluster), service)
-	err = r.adoptTaken(ctx, s, err)
+	err = r.adoptIfNameTaken(ctx, s, err)
 	if apierror.Classify(err).IsRefusal() && service.Spec.ClusterIP != "" {
 		ctrl.LoggerFrom(ctx).Info("the peers Service cannot be updated", "reason", err.Error())
 		return service.Spec.ClusterIP, nil
@@ -90,8 +90,8 @@ func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error)
 
 // maxRouters returns the current or the desired number of routers, whichever is larger. If starting routers expected too
 // few, a subset could mistake itself for the whole cluster. Expecting too many only makes them wait.
-func (r *Reconciler) routersAtMost(ctx context.Context, s *scope) (int32, error) {
-	most := max(s.size(), routersThere(s))
+func (r *Reconciler) maxRouters(ctx context.Context, s *scope) (int32, error) {
+	most := max(s.size(), countLivePods(s))
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil {
 		return most, err
@@ -106,7 +106,7 @@ func (r *Reconciler) routersAtMost(ctx context.Context, s *scope) (int32, error)
 // chooseFounder returns the member name of the router that should start the cluster without waiting for its peers. It
 // returns "" if any router serves, or if the routers have not waited long enough.
 func chooseFounder(s *scope) string {
-	m := &s.memory.founding
+	m := &s.memory.bootstrap
 	var waiting []string
 	after := founderAfter
 	for i := range s.pods {
@@ -115,13 +115,13 @@ func chooseFounder(s *scope) string {
 			continue
 		}
 		switch replica := s.view.Replicas[pod.Name]; {
-		case isReady(pod), heard(replica) && replica.State.Waiting == "":
+		case isReady(pod), hasState(replica) && replica.State.Waiting == "":
 			m.since = time.Time{} // this router serves, or its release does not wait for peers
 			return ""
-		case heard(replica):
+		case hasState(replica):
 			waiting = append(waiting, replica.State.Member)
 		case routerRuns(pod):
-			after = founderUnheard
+			after = founderAfterUnreachable
 		}
 	}
 	if len(waiting) == 0 {
@@ -143,4 +143,4 @@ func chooseFounder(s *scope) string {
 	return waiting[0]
 }
 
-func heard(replica routerstate.Replica) bool { return replica.Believed && replica.State != nil }
+func hasState(replica routerstate.Replica) bool { return replica.Believed && replica.State != nil }

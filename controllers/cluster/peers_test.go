@@ -31,8 +31,8 @@ func TestChooseFounder(t *testing.T) {
 	expect := func(after time.Duration, want string) {
 		t.Helper()
 		s.now = start.Add(after)
-		if s.memory.founding.founder = chooseFounder(s); s.memory.founding.founder != want {
-			t.Errorf("after %v %q is told to begin, want %q", after, s.memory.founding.founder, want)
+		if s.memory.bootstrap.founder = chooseFounder(s); s.memory.bootstrap.founder != want {
+			t.Errorf("after %v %q is told to begin, want %q", after, s.memory.bootstrap.founder, want)
 		}
 	}
 	expect(0, "")
@@ -50,9 +50,9 @@ func TestChooseFounder(t *testing.T) {
 	expect(founderAfter+3, "demo-0.a") // its run has ended
 	router(2, nil)                     // runs and is not heard
 	expect(founderAfter+4, "")
-	expect(founderUnheard, "demo-0.a")
+	expect(founderAfterUnreachable, "demo-0.a")
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: &v1alpha1.RouterReplicaState{Member: "demo-1.b", Ready: true}}
-	expect(founderUnheard+1, "")
+	expect(founderAfterUnreachable+1, "")
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: waiting("demo-1.c")}
-	expect(founderUnheard+2, "") // the time begins anew
+	expect(founderAfterUnreachable+2, "") // the time begins anew
 }

@@ -32,8 +32,8 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	compiled := run(r.compileSnapshot, planned, winners)
 
 	s.expireOwnSecrets()
-	gossipKey := run(r.gossipSecret, writable)
-	adminToken := run(r.adminSecret, writable)
+	gossipKey := run(r.ensureGossipSecret, writable)
+	adminToken := run(r.ensureAdminSecret, writable)
 	keysCopied := run(r.copyKeys, gossipKey, adminToken)
 	// Publish before watching the routers, so that the store has the snapshot before any router reports its hash.
 	published := run(r.publishSnapshot, writable, compiled)
@@ -55,11 +55,11 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	headless := run(r.applyHeadlessService, families)
 	podsCanStart := gossipKey && adminToken && published && account && configured && headless
 	run(r.applyClientService, families)
-	budget := run(r.disruptionBudget, decoded)
+	budget := run(r.applyDisruptionBudget, decoded)
 	// These two phases wait until new pods can start. Otherwise a new port in the NetworkPolicy, or the deletion of the
 	// Certificate, would break old routers that cannot be replaced.
-	policy := run(r.networkPolicy, podsCanStart)
-	certificate := run(r.certificate, podsCanStart)
+	policy := run(r.applyNetworkPolicy, podsCanStart)
+	certificate := run(r.applyCertificate, podsCanStart)
 	applied := run(r.applyStatefulSet, podsCanStart, onDelete, recorded, budget, policy, certificate)
 	run(r.applyPodMonitor, decoded)
 
@@ -77,7 +77,7 @@ func (r *Reconciler) phaseRunner(ctx context.Context, s *scope) func(next phase,
 		if slices.Contains(prerequisites, false) || s.isAdopting() {
 			return false
 		}
-		err := r.adoptTaken(ctx, s, next(ctx, s))
+		err := r.adoptIfNameTaken(ctx, s, next(ctx, s))
 		if err != nil {
 			s.failures = append(s.failures, err)
 		}
@@ -93,19 +93,19 @@ func (s *scope) isAdopting() bool {
 // reportFailures sets s.problem from s.failures, and returns the errors for which the reconcile must be retried. A failure
 // that needs a user's action takes precedence over a transient one.
 func (s *scope) reportFailures() error {
-	var lasting, denied, failed *conditions.State
+	var permanent, denied, failed *conditions.State
 	var retried []error
 	for _, err := range s.failures {
 		var taken *ssa.NameTakenError
 		switch {
 		case errors.As(err, &taken), errors.Is(err, errAdoptionForbidden):
-			lasting = cmp.Or(lasting, new(conditions.False(ReasonNameTaken, capitalized(err.Error())+".")))
+			permanent = cmp.Or(permanent, new(conditions.False(ReasonNameTaken, capitalized(err.Error())+".")))
 			s.requeueAfter(5 * time.Second) // no watch reports the deletion of the conflicting object
 		case errors.Is(err, errUndecodable), errors.Is(err, errInvalidSetting):
-			lasting = cmp.Or(lasting, new(conditions.False(ReasonRefused, err.Error()+".")))
+			permanent = cmp.Or(permanent, new(conditions.False(ReasonRefused, err.Error()+".")))
 		case ssa.Refused(err) != nil:
 			// A retry would fail again. Correcting the spec triggers the next reconcile.
-			lasting = cmp.Or(lasting, new(conditions.False(ReasonRefused, fmt.Sprintf(
+			permanent = cmp.Or(permanent, new(conditions.False(ReasonRefused, fmt.Sprintf(
 				"The API server rejected an object of this WampCluster: %v. Correct its spec.", ssa.Refused(err)))))
 		case apierror.Classify(err).IsRefusal():
 			// A quota or a policy can change at any time, so the reconcile is retried.
@@ -117,6 +117,6 @@ func (s *scope) reportFailures() error {
 			retried = append(retried, err)
 		}
 	}
-	s.problem = cmp.Or(lasting, s.problem, denied, failed)
+	s.problem = cmp.Or(permanent, s.problem, denied, failed)
 	return errors.Join(retried...)
 }

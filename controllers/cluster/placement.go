@@ -64,7 +64,7 @@ func (r *Reconciler) assessPlacement(ctx context.Context, s *scope) error {
 		s.redundant = new(conditions.Unknown(reasonNotScheduled, fmt.Sprintf(
 			"%d of %d routers have a node: see the condition Progressing.", len(placed), replicas)))
 	case nodes == nil:
-		s.redundant = new(conditions.Unknown(reasonNodesUnreadable, "No node has half of the routers, but their zones are unknown. "+allowNodes))
+		s.redundant = new(conditions.Unknown(reasonNodesUnreadable, "No node has half of the routers, but their zones are unknown. "+allowNodesAdvice))
 	default:
 		s.redundant = new(conditions.True(reasonSpread, "No node or zone has so many routers that its loss would take the majority."))
 	}
@@ -72,7 +72,7 @@ func (r *Reconciler) assessPlacement(ctx context.Context, s *scope) error {
 }
 
 // allowNodesAdvice is the part of a status message that tells the user how to let the operator list nodes.
-const allowNodes = "The operator may not list nodes: set the chart value rbac.nodes to true."
+const allowNodesAdvice = "The operator may not list nodes: set the chart value rbac.nodes to true."
 
 // assessSharedNode computes the Redundant condition for partitionPolicy Available. One surviving router is enough there, so
 // the only risk is that all routers share a node.
@@ -95,7 +95,7 @@ func (r *Reconciler) assessSharedNode(ctx context.Context, s *scope, placed []*c
 	shared := fmt.Sprintf("All routers are on node %s", last.Spec.NodeName)
 	switch {
 	case nodes == nil:
-		s.redundant = new(conditions.Unknown(reasonNodesUnreadable, shared+", and other nodes are unknown. "+allowNodes))
+		s.redundant = new(conditions.Unknown(reasonNodesUnreadable, shared+", and other nodes are unknown. "+allowNodesAdvice))
 	case placement.HasOtherNode(last, nodes):
 		s.redundant = new(conditions.False(reasonAllOnOneNode, fmt.Sprintf(
 			"%s, so its loss would end the service: if another node has room, delete pod %s.", shared, last.Name)))
@@ -141,7 +141,7 @@ func riskEvent(before, after []metav1.Condition) (conditions.Event, bool) {
 
 // multiRouterClusters returns a request for each WampCluster with more than one replica. Only these need a reconcile when
 // nodes change.
-func (r *Reconciler) withSeveralRouters(ctx context.Context) (requests []ctrl.Request) {
+func (r *Reconciler) multiRouterClusters(ctx context.Context) (requests []ctrl.Request) {
 	var clusters v1alpha1.WampClusterList
 	err := r.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy)
 	if err != nil {

@@ -21,7 +21,7 @@ const securityGroup = "security.openshift.io"
 
 // sccDetector detects whether the Kubernetes cluster has OpenShift's security context constraints (SCCs). It is safe for
 // concurrent use.
-type constraints struct {
+type sccDetector struct {
 	api discovery.ServerGroupsInterfaceWithContext
 
 	mu            sync.Mutex
@@ -30,7 +30,7 @@ type constraints struct {
 
 // exist reports whether the API server lists the API group of security context constraints. The first successful answer is
 // cached. It is reliable, because discovery lists a group even while the server behind the group is down.
-func (c *constraints) exist(ctx context.Context) (bool, error) {
+func (c *sccDetector) exist(ctx context.Context) (bool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.known {
@@ -49,7 +49,7 @@ func (c *constraints) exist(ctx context.Context) (bool, error) {
 // existing StatefulSet gains such an adaptation only when its image changes or Kubernetes rejects its pods, so that an
 // upgrade of the operator alone restarts no router.
 func (r *Reconciler) adaptPodTemplate(ctx context.Context, s *scope, desired *appsv1ac.StatefulSetApplyConfiguration, image string) error {
-	exist, err := r.constraints.exist(ctx)
+	exist, err := r.scc.exist(ctx)
 	if err != nil {
 		return err
 	}
@@ -57,9 +57,9 @@ func (r *Reconciler) adaptPodTemplate(ctx context.Context, s *scope, desired *ap
 	if err != nil {
 		return err
 	}
-	var applied traits
+	var applied templateTraits
 	if current != nil {
-		applied = appliedTo(current)
+		applied = appliedTraits(current)
 	}
 	replaced := current == nil || applied.Image != image
 	if replaced || applied.BypassesMesh {
@@ -68,7 +68,7 @@ func (r *Reconciler) adaptPodTemplate(ctx context.Context, s *scope, desired *ap
 	if replaced || !applied.SpreadsOverNodesOnly {
 		placement.SpreadOverZones(desired, s.cluster.Spec.Pod)
 	}
-	refused := strings.Contains(s.memory.refused.why, "security context constraint")
+	refused := strings.Contains(s.memory.missingPods.createError, "security context constraint")
 	given := s.cluster.Spec.Pod.SecurityContext
 	if !exist || applied.HasUser && !refused && given == nil {
 		return nil

@@ -25,15 +25,15 @@ import (
 func (r *Reconciler) publishSnapshot(ctx context.Context, s *scope) error {
 	compiled := s.memory.compiled
 	if compiled.TooLarge() {
-		state := conditions.False(ReasonSnapshotTooLarge, tooLarge(compiled))
+		state := conditions.False(ReasonSnapshotTooLarge, tooLargeMessage(compiled))
 		s.problem = &state
 		return nil
 	}
-	there, err := r.published(ctx, s)
+	configMaps, err := r.snapshotConfigMaps(ctx, s)
 	if err != nil {
 		return err
 	}
-	for part, current := range there {
+	for part, current := range configMaps {
 		if current == nil {
 			continue
 		}
@@ -43,16 +43,16 @@ func (r *Reconciler) publishSnapshot(ctx context.Context, s *scope) error {
 	}
 	// Record the snapshot before writing it, because a router may report the new hash before the API server has responded.
 	r.recordPublished(s, compiled)
-	s.memory.scale.published = s.memory.scale.published.Then(s.memory.routers)
+	s.memory.scale.published = s.memory.scale.published.WithRouters(s.memory.routers)
 	// Write the credentials first, so that a principal can log in as soon as a router loads its realm.
 	if err := r.publishCredentials(ctx, s); err != nil {
 		return err
 	}
-	return r.writeParts(ctx, s, there)
+	return r.writeParts(ctx, s, configMaps)
 }
 
 // tooLargeMessage returns the status message for an oversized snapshot: which limit it exceeds, and the remedy.
-func tooLarge(compiled *snapshot.Snapshot) string {
+func tooLargeMessage(compiled *snapshot.Snapshot) string {
 	const keep = " Until then the routers serve the previous snapshot."
 	largest := 0
 	for _, part := range compiled.Parts {
@@ -73,11 +73,11 @@ func tooLarge(compiled *snapshot.Snapshot) string {
 // writeParts writes each part of the snapshot whose ConfigMap is outdated. Part 0 states the number of parts, so it is
 // written after the others. ConfigMaps that are no longer needed are emptied last. A router that sees only some of the new
 // parts waits for the rest.
-func (r *Reconciler) writeParts(ctx context.Context, s *scope, there []*corev1.ConfigMap) error {
+func (r *Reconciler) writeParts(ctx context.Context, s *scope, configMaps []*corev1.ConfigMap) error {
 	compiled, wrote := s.memory.compiled, false
 	write := func(part int, content []byte, hash string) error {
 		name := v1alpha1.SnapshotFileName(part)
-		if current := there[part]; current != nil && current.Data[name] == string(content) && resource.HasCommonMetadata(current, s.cluster) &&
+		if current := configMaps[part]; current != nil && current.Data[name] == string(content) && resource.HasCommonMetadata(current, s.cluster) &&
 			(len(content) == 0 || current.Annotations[resource.AnnotationSnapshot] == hash) {
 			return nil
 		}
@@ -89,8 +89,8 @@ func (r *Reconciler) writeParts(ctx context.Context, s *scope, there []*corev1.C
 			return err
 		}
 	}
-	for part := len(compiled.Parts); part < len(there); part++ {
-		if there[part] == nil {
+	for part := len(compiled.Parts); part < len(configMaps); part++ {
+		if configMaps[part] == nil {
 			continue
 		}
 		if err := write(part, nil, ""); err != nil {
@@ -107,20 +107,20 @@ func (r *Reconciler) writeParts(ctx context.Context, s *scope, there []*corev1.C
 
 // snapshotConfigMaps returns the ConfigMaps of the published snapshot, indexed by part number. An entry is nil if the
 // ConfigMap does not exist or does not belong to the WampCluster.
-func (r *Reconciler) published(ctx context.Context, s *scope) ([]*corev1.ConfigMap, error) {
-	there := make([]*corev1.ConfigMap, v1alpha1.MaxSnapshotParts)
-	for part := range there {
+func (r *Reconciler) snapshotConfigMaps(ctx context.Context, s *scope) ([]*corev1.ConfigMap, error) {
+	configMaps := make([]*corev1.ConfigMap, v1alpha1.MaxSnapshotParts)
+	for part := range configMaps {
 		current := &corev1.ConfigMap{}
 		name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.SnapshotName(s.name.Name, part)}
 		err := r.Client.Get(ctx, name, current)
 		switch {
 		case err == nil && s.owns(current):
-			there[part] = current
+			configMaps[part] = current
 		case err != nil && !apierrors.IsNotFound(err):
 			return nil, fmt.Errorf("reading ConfigMap %s: %w", name, err)
 		}
 	}
-	return there, nil
+	return configMaps, nil
 }
 
 // restoreSnapshot loads the snapshot and credentials that an earlier operator process published into the snapshot store. It
@@ -132,30 +132,30 @@ func (r *Reconciler) restoreSnapshot(ctx context.Context, s *scope) error {
 	if err := r.restoreCredentials(ctx, s); err != nil {
 		return err
 	}
-	there, err := r.published(ctx, s)
+	configMaps, err := r.snapshotConfigMaps(ctx, s)
 	if err != nil {
 		return err
 	}
-	if left := leftBefore(there); len(left) > 0 {
-		r.snapshots().Recall(s.name, left, s.memory.left)
+	if previous := publishedParts(configMaps); len(previous) > 0 {
+		r.snapshots().Recall(s.name, previous, s.memory.previousCredentials)
 	}
-	s.memory.left = nil // keep secret values in memory no longer than needed
+	s.memory.previousCredentials = nil // keep secret values in memory no longer than needed
 	return nil
 }
 
 // publishedParts extracts the parts of the published snapshot from its ConfigMaps. It stops at the first missing ConfigMap.
-func leftBefore(there []*corev1.ConfigMap) (parts [][]byte) {
-	if there[0] == nil {
+func publishedParts(configMaps []*corev1.ConfigMap) (parts [][]byte) {
+	if configMaps[0] == nil {
 		return nil
 	}
-	first := []byte(there[0].Data[resource.SnapshotFile])
+	first := []byte(configMaps[0].Data[resource.SnapshotFile])
 	n, _ := v1alpha1.SnapshotParts(first)
 	parts = append(parts, first)
-	for part := 1; part < min(n, len(there)); part++ {
-		if there[part] == nil {
+	for part := 1; part < min(n, len(configMaps)); part++ {
+		if configMaps[part] == nil {
 			break
 		}
-		parts = append(parts, []byte(there[part].Data[v1alpha1.SnapshotFileName(part)]))
+		parts = append(parts, []byte(configMaps[part].Data[v1alpha1.SnapshotFileName(part)]))
 	}
 	return parts
 }
@@ -196,7 +196,7 @@ func (r *Reconciler) recordPublished(s *scope, compiled *snapshot.Snapshot) {
 // partsToMount returns how many snapshot ConfigMaps the pods should mount. New clusters mount the maximum, so that a growing
 // snapshot restarts no router. Pods from an older operator release mount only one. They keep that number until the snapshot
 // needs more parts or the image changes, so that an upgrade of the operator alone restarts no router.
-func (r *Reconciler) partsInPods(ctx context.Context, s *scope, image string) (int, error) {
+func (r *Reconciler) partsToMount(ctx context.Context, s *scope, image string) (int, error) {
 	set := &appsv1.StatefulSet{}
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.StatefulSetName(s.name.Name)}
 	err := r.Client.Get(ctx, name, set)
@@ -206,7 +206,7 @@ func (r *Reconciler) partsInPods(ctx context.Context, s *scope, image string) (i
 	if err != nil {
 		return 0, fmt.Errorf("reading StatefulSet %s: %w", name, err)
 	}
-	if applied := appliedTo(set); applied.Image == image {
+	if applied := appliedTraits(set); applied.Image == image {
 		return applied.Parts, nil
 	}
 	return v1alpha1.MaxSnapshotParts, nil

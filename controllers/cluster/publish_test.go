@@ -27,7 +27,7 @@ func TestTooLargeSaysWhatToDo(t *testing.T) {
 		if !c.compiled.TooLarge() {
 			t.Errorf("%s: it fits", name)
 		}
-		says := tooLarge(&c.compiled)
+		says := tooLargeMessage(&c.compiled)
 		for _, m := range append(c.mentions, "the routers serve the previous snapshot.") {
 			if !strings.Contains(says, m) {
 				t.Errorf("%s: %q, want %q in it", name, says, m)

@@ -13,32 +13,32 @@ import (
 const (
 	// eventPollInterval is how often the events of a StatefulSet with missing pods are listed. Only these events show why
 	// pods cannot be created.
-	refusalWait = 10 * time.Second
+	eventPollInterval = 10 * time.Second
 	// maxEventAge is the age after which a FailedCreate event is ignored. The StatefulSet controller retries with a back-off
 	// of at most 17 minutes, so a persisting failure has a newer event.
-	refusalAge = 20 * time.Minute
+	maxEventAge = 20 * time.Minute
 )
 
 // missingPods tracks, across reconciles, since when and why the StatefulSet has too few pods.
-type refusedPod struct {
+type missingPods struct {
 	// since is when a pod was first missing, or zero if none is. eventsReadAt is when the StatefulSet's events were last
 	// listed.
-	since, read time.Time
+	since, eventsReadAt time.Time
 	// createError is the message of the StatefulSet's latest FailedCreate event, or "" if there is none.
-	why string
+	createError string
 }
 
 // checkMissingPods sets s.createError to the reason why the StatefulSet controller cannot create a pod, such as a quota, an
 // admission webhook or a missing PriorityClass. Only the StatefulSet's events show that reason. They are listed once pods
 // have been missing for gracePeriod.
 func (r *Reconciler) checkMissingPods(ctx context.Context, s *scope) error {
-	m := &s.memory.refused
+	m := &s.memory.missingPods
 	set, err := r.statefulSet(ctx, s)
 	if err != nil {
 		return err
 	}
 	if set == nil || unobserved(set) || int32(len(s.pods)) >= sizeOf(set) {
-		*m = refusedPod{}
+		*m = missingPods{}
 		return nil
 	}
 	if m.since.IsZero() {
@@ -48,7 +48,7 @@ func (r *Reconciler) checkMissingPods(ctx context.Context, s *scope) error {
 		s.requeueAfter(wait)
 		return nil
 	}
-	if s.now.Sub(m.read) >= refusalWait {
+	if s.now.Sub(m.eventsReadAt) >= eventPollInterval {
 		var events corev1.EventList
 		err := r.Live.List(ctx, &events, client.InNamespace(s.name.Namespace), client.MatchingFields{
 			"involvedObject.uid": string(set.UID), "type": corev1.EventTypeWarning, "reason": "FailedCreate",
@@ -56,15 +56,15 @@ func (r *Reconciler) checkMissingPods(ctx context.Context, s *scope) error {
 		if err != nil {
 			return fmt.Errorf("reading the events of StatefulSet %s: %w", set.Name, err)
 		}
-		m.read, m.why = s.now, newest(events.Items, s.now.Add(-refusalAge))
+		m.eventsReadAt, m.createError = s.now, newestMessage(events.Items, s.now.Add(-maxEventAge))
 	}
-	s.refusal = m.why
-	s.requeueAfter(refusalWait)
+	s.createError = m.createError
+	s.requeueAfter(eventPollInterval)
 	return nil
 }
 
 // newestMessage returns the message of the newest event, or "" if no event is later than after.
-func newest(events []corev1.Event, after time.Time) (message string) {
+func newestMessage(events []corev1.Event, after time.Time) (message string) {
 	for i := range events {
 		e := &events[i]
 		at := e.LastTimestamp.Time

@@ -27,7 +27,7 @@ func TestNewestEvent(t *testing.T) {
 		{"two", []corev1.Event{event("new", 2*time.Minute), event("older", 3*time.Minute)}, "new"},
 		{"one that came again", []corev1.Event{event("new", 2*time.Minute), again}, "again"},
 	} {
-		if got := newest(c.events, now.Add(-refusalAge)); got != c.want {
+		if got := newestMessage(c.events, now.Add(-maxEventAge)); got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
 	}

@@ -16,10 +16,10 @@ type rejectedPod struct {
 	name, revision string
 	number         int
 	// problem contains the kubelet's reason and message for the rejection.
-	trouble string
+	problem string
 }
 
-func (p *rejectedPod) message() string { return "Pod " + p.name + ": " + p.trouble }
+func (p *rejectedPod) message() string { return "Pod " + p.name + ": " + p.problem }
 
 // checkRejectedPods records in s.memory.rejected whether a kubelet has refused to admit a pod of the latest template.
 func (r *Reconciler) checkRejectedPods(ctx context.Context, s *scope) error {
@@ -46,7 +46,7 @@ func rejectedPodOf(s *scope, set *appsv1.StatefulSet) *rejectedPod {
 		if isRejected(pod) && !isOutdated(set, pod) && !surplus(s, pod, sizeOf(set)) {
 			number, _ := ordinal(s, pod)
 			return &rejectedPod{name: pod.Name, revision: set.Status.UpdateRevision, number: number,
-				trouble: fmt.Sprintf("the kubelet rejects it (%s): %s", pod.Status.Reason, sentence(pod.Status.Message))}
+				problem: fmt.Sprintf("the kubelet rejects it (%s): %s", pod.Status.Reason, sentence(pod.Status.Message))}
 		}
 	}
 	return nil
@@ -64,7 +64,7 @@ func (p *rejectedPod) isOver(set *appsv1.StatefulSet, pods []corev1.Pod) bool {
 		return true
 	}
 	return slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
-		text, _ := trouble(&pod)
+		text, _ := podProblem(&pod)
 		return pod.Name == p.name && (pod.Status.Phase == corev1.PodRunning || text != "")
 	})
 }

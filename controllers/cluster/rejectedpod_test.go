@@ -34,7 +34,7 @@ func TestRejectedPodIsNamedAtOnceAndStallsLater(t *testing.T) {
 			s.memory.rejected = rejectedPodOf(s, set)
 			s.decision = decide(new(Reconciler).rolloutView(s, set))
 			o := observation{desired: sizeOf(set), outdated: len(old), decision: s.decision, rejected: s.memory.rejected}
-			o.hold = s.timeHold(holdOf(s, len(old), nil))
+			o.blocker = s.trackBlocker(findBlocker(s, len(old), nil))
 			if !strings.Contains(progressing(o).Message, "SysctlForbidden") || stalled(o).IsTrue() != (passed >= stallTimeout) {
 				t.Fatalf("after %s with %d old pods: %+v and %+v", passed, len(old), progressing(o), stalled(o))
 			}

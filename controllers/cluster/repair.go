@@ -22,10 +22,10 @@ const reasonMovingRouter = "MovingRouter"
 
 // capacityCheck caches the result of checking whether a replacement pod would be admitted and would fit on a node. The check
 // is repeated periodically, because no watch reports that capacity has become free.
-type roomSearch struct {
+type capacityCheck struct {
 	// inputs identifies the pod template and the pod or nodes that were checked. The cached result is valid only for the
 	// same inputs.
-	subject  string
+	inputs   string
 	at       time.Time
 	obstacle placement.Obstacle
 }
@@ -37,7 +37,7 @@ func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
 		s.reportRisk(s.risk.Obstacle)
 		return
 	}
-	switch obstacle := r.findRoom(ctx, s, r.Resync); {
+	switch obstacle := r.repairObstacle(ctx, s, r.Resync); {
 	case obstacle != "":
 		s.reportRisk(obstacle)
 		s.risk.Move = nil
@@ -53,10 +53,10 @@ func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
 // repairObstacle returns why the replacement for the pod s.risk.Move could not run on a better node, or "" if it could. It
 // reuses a result younger than maxAge. An API error is returned as an obstacle, so that the reconcile continues and
 // publishes the snapshot.
-func (r *Reconciler) findRoom(ctx context.Context, s *scope, maxAge time.Duration) string {
-	last := &s.memory.room
+func (r *Reconciler) repairObstacle(ctx context.Context, s *scope, maxAge time.Duration) string {
+	last := &s.memory.repairCheck
 	targets := s.risk.Fingerprint()
-	if last.subject == targets && s.now.Sub(last.at) < maxAge {
+	if last.inputs == targets && s.now.Sub(last.at) < maxAge {
 		return last.obstacle.Message
 	}
 	bounded, cancel := context.WithTimeout(ctx, gracePeriod)
@@ -72,7 +72,7 @@ func (r *Reconciler) findRoom(ctx context.Context, s *scope, maxAge time.Duratio
 	if err != nil {
 		obstacle = "The operator moves no router until it knows which nodes have room: " + sentence(err.Error())
 	}
-	*last = roomSearch{subject: targets, at: s.now, obstacle: placement.Obstacle{Message: obstacle}}
+	*last = capacityCheck{inputs: targets, at: s.now, obstacle: placement.Obstacle{Message: obstacle}}
 	return obstacle
 }
 
@@ -96,7 +96,7 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 		return nil
 	}
 	pod := s.risk.Move
-	if history.InVain(s.risk) {
+	if history.LastRepairFailed(s.risk) {
 		s.reportRisk(fmt.Sprintf("The scheduler did not choose a better %s for the last pod that the operator replaced. It tries again when the nodes change.", s.risk.Level))
 		return nil
 	}
@@ -128,7 +128,7 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 		s.reportRisk(fmt.Sprintf("The operator waits before it replaces %s. %s", pod.Name, move.message))
 		return nil
 	}
-	obstacle := r.findRoom(ctx, s, 0)
+	obstacle := r.repairObstacle(ctx, s, 0)
 	if obstacle != "" {
 		s.reportRisk(obstacle)
 		return nil
@@ -144,7 +144,7 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 	move.reason = reasonMovingRouter
 	move.message = fmt.Sprintf("Replacing pod %s, so that it starts on another %s. %s", pod.Name, s.risk.Level, s.risk)
 	s.decision = move
-	err = r.act(ctx, s, pod, false)
+	err = r.stopPod(ctx, s, pod, false)
 	if s.decision.action == actionWait {
 		s.reportRisk(s.decision.message)
 	}

@@ -26,35 +26,35 @@ import (
 
 // capacityCheckInterval is the pause between two checks of whether a router's replacement pod would be admitted and
 // scheduled.
-const roomWait = 15 * time.Second
+const capacityCheckInterval = 15 * time.Second
 
 // capacityCheckTimeout limits one check of whether a replacement pod would be admitted and scheduled. It exceeds the 10 s
 // for which the API server waits for an unresponsive webhook by default. Only the response after that wait shows whether
 // pods can be created without the webhook.
-const roomTimeout = 15 * time.Second
+const capacityCheckTimeout = 15 * time.Second
 
 // rollout is the state of a rolling update that is kept between reconciles. It is not persisted: a restarted operator
 // reaches the same decisions, only slightly later.
 type rollout struct {
 	// agreedMembers lists the members that were serving when all callee lists were last seen equal. Lists that change
 	// constantly are rarely seen equal, so one agreement of the same members is enough for the rollout to continue.
-	agreed string
+	agreedMembers string
 	// stopped is the set of pods that the operator has evicted or deleted. The cache may not show their deletion yet.
 	stopped map[types.UID]bool
 	// evictionRefusedSince is when the PodDisruptionBudget began to refuse the current eviction. A short refusal is normal,
 	// because the budget's status counts a ready pod slightly later than the operator does.
-	refused time.Time
+	evictionRefusedSince time.Time
 	// capacity caches the last result of updateObstacle.
-	room roomSearch
+	capacity capacityCheck
 	// trialIdle measures how long this WampCluster has waited while no other WampCluster was trying out the new default
 	// image.
-	yielding spell
+	trialIdle conditionTimer
 	// outage measures how long pods have existed without any being ready. Replacing a pod restarts it.
-	outage spell
+	outage conditionTimer
 	// blocked measures how long the same cause has blocked the routers, which decides when the WampCluster is Stalled.
 	// blockedBy identifies that cause; see trackBlocker.
-	held   spell
-	heldBy string
+	blocked   conditionTimer
+	blockedBy string
 }
 
 // disableRollingUpdate switches an existing StatefulSet to the OnDelete strategy, so that the operator replaces the pods. It
@@ -125,8 +125,8 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	}
 	beginsTrial := untried && s.decision.conditional && isReady(pod)
 	if beginsTrial {
-		r.trials.turn.Lock()
-		defer r.trials.turn.Unlock()
+		r.trials.startMu.Lock()
+		defer r.trials.startMu.Unlock()
 	}
 	if untried && s.decision.conditional {
 		view.trial, err = r.awaitedTrial(ctx, s)
@@ -160,7 +160,7 @@ func (r *Reconciler) recheckAfter(s *scope) time.Duration {
 	case reasonImageTrialFailed:
 		return failedTrialWait
 	}
-	return max(settle, roomWait-r.Now().Sub(s.memory.rollout.room.at))
+	return max(settleDelay, capacityCheckInterval-r.Now().Sub(s.memory.rollout.capacity.at))
 }
 
 // replace evicts or deletes pod, after verifying with the API server that the cached StatefulSet set is up to date.
@@ -171,10 +171,10 @@ func (r *Reconciler) replace(ctx context.Context, s *scope, set *appsv1.Stateful
 		return client.IgnoreNotFound(err)
 	}
 	if live.UID != set.UID || live.Generation != set.Generation || live.Status.UpdateRevision != set.Status.UpdateRevision {
-		s.requeueAfter(settle)
+		s.requeueAfter(settleDelay)
 		return nil
 	}
-	err := r.act(ctx, s, pod, isForced(s, set))
+	err := r.stopPod(ctx, s, pod, isForced(s, set))
 	if s.decision.reason == ReasonDisruptionBudget {
 		s.decision.message += " " + forceAdvice(s, set)
 	}
@@ -184,12 +184,12 @@ func (r *Reconciler) replace(ctx context.Context, s *scope, set *appsv1.Stateful
 // updateObstacle returns why the replacement for the pod router could not be created or scheduled. If the check itself
 // fails, it returns no obstacle, so that the update continues.
 func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.StatefulSet, router *corev1.Pod) placement.Obstacle {
-	last := &s.memory.rollout.room
-	subject := string(router.UID) + " " + set.Status.UpdateRevision
-	if last.subject == subject && s.now.Sub(last.at) < roomWait {
+	last := &s.memory.rollout.capacity
+	inputs := string(router.UID) + " " + set.Status.UpdateRevision
+	if last.inputs == inputs && s.now.Sub(last.at) < capacityCheckInterval {
 		return last.obstacle
 	}
-	bounded, cancel := context.WithTimeout(ctx, roomTimeout)
+	bounded, cancel := context.WithTimeout(ctx, capacityCheckTimeout)
 	defer cancel()
 	var obstacle placement.Obstacle
 	nodes, err := r.nodes.ByName(bounded)
@@ -202,7 +202,7 @@ func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.S
 	// A check that ctx has canceled finds no obstacle. Do not cache that result, or the next reconcile would stop the router
 	// without a check. This reconcile cannot stop the router, because its other requests fail too.
 	if ctx.Err() == nil {
-		*last = roomSearch{subject: subject, at: r.Now(), obstacle: obstacle}
+		*last = capacityCheck{inputs: inputs, at: r.Now(), obstacle: obstacle}
 	}
 	return obstacle
 }
@@ -217,7 +217,7 @@ func (r *Reconciler) uncached() placement.API {
 
 // stopPod evicts or deletes pod, as s.decision specifies. If force is true, it deletes a pod whose eviction
 // PodDisruptionBudgets prevent. The router drains its calls in both cases.
-func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force bool) error {
+func (r *Reconciler) stopPod(ctx context.Context, s *scope, pod *corev1.Pod, force bool) error {
 	d := s.decision
 	var wait *decision
 	var err error
@@ -226,7 +226,7 @@ func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force b
 	}
 	// A PodDisruptionBudget also refuses evictions for a moment after the previous router has become ready. Even a forced
 	// update waits for such a short refusal to end.
-	if wait != nil && (!force || wait.ordinary()) {
+	if wait != nil && (!force || wait.isRoutine()) {
 		s.decision = *wait
 		s.requeueAfter(budgetWait)
 		return nil
@@ -236,36 +236,36 @@ func (r *Reconciler) act(ctx context.Context, s *scope, pod *corev1.Pod, force b
 	}
 	switch {
 	case apierrors.IsNotFound(err), apierror.Classify(err) == apierror.Conflict:
-		s.requeueAfter(settle) // the pod is already gone, or has been recreated
+		s.requeueAfter(settleDelay) // the pod is already gone, or has been recreated
 		return nil
 	case err != nil:
 		return fmt.Errorf("replacing pod %s (%s): %w", pod.Name, d.action, err)
 	}
-	s.memory.rollout.stopped[pod.UID], s.memory.rollout.refused = true, time.Time{}
+	s.memory.rollout.stopped[pod.UID], s.memory.rollout.evictionRefusedSince = true, time.Time{}
 	s.memory.rollout.outage.reset()
 	ctrl.LoggerFrom(ctx).Info("replacing pod", "pod", pod.Name, "action", string(d.action), "reason", d.message)
-	s.recordEvent(pod, d.reason, verbs[d.action], d.message)
+	s.recordEvent(pod, d.reason, eventActions[d.action], d.message)
 	if d.action == actionRemove {
-		s.requeueAfter(settle) // further pods without a running router can be deleted right away
+		s.requeueAfter(settleDelay) // further pods without a running router can be deleted right away
 	}
 	return nil
 }
 
 // eventActions maps a rollout action to the action field of its Kubernetes event.
-var verbs = map[action]string{actionDrain: "Drain", actionRemove: "Remove"}
+var eventActions = map[action]string{actionDrain: "Drain", actionRemove: "Remove"}
 
 // rolloutView collects the inputs of decide from the StatefulSet, the pods and the routers' reports.
 func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView {
 	m := &s.memory.rollout
 	v := rolloutView{
-		desired:  int(sizeOf(set)),
-		scaling:  scalingWait(s),
-		majority: s.cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority,
-		rotation: s.rotation,
-		files:    s.files,
-		set:      set.Name,
-		refusal:  s.refusal,
-		rejected: s.memory.rejected,
+		desired:         int(sizeOf(set)),
+		scaling:         scalingWait(s),
+		majority:        s.cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority,
+		rotation:        s.rotation,
+		listenerProblem: s.listenerProblem,
+		set:             set.Name,
+		createError:     s.createError,
+		rejected:        s.memory.rejected,
 
 		forced:       isForced(s, set),
 		forceAdvice:  forceAdvice(s, set),
@@ -273,7 +273,7 @@ func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView 
 		longOutage:   s.longOutage,
 	}
 	if s.lacksIssuedCertificate && listenerSourcesOf(&set.Spec.Template.Spec).certificate == listenerSourcesOf(&r.desiredTemplate(s).Spec).certificate {
-		v.files = s.certificate
+		v.listenerProblem = s.pendingCertificate
 	}
 	stopped := map[types.UID]bool{}
 	for i := range s.pods {
@@ -285,35 +285,35 @@ func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView 
 	}
 	m.stopped = stopped
 	v.disagreement = s.disagreement()
-	if runs := runsOf(s.view); v.disagreement == "" {
-		m.agreed = runs
-	} else if lasting := s.patiently(v.disagreement); lasting != "" || m.agreed == runs {
-		v.disagreement, v.lasting = lasting, lasting != ""
+	if members := servingMembers(s.view); v.disagreement == "" {
+		m.agreedMembers = members
+	} else if lasting := s.afterGracePeriod(v.disagreement); lasting != "" || m.agreedMembers == members {
+		v.disagreement, v.disagreementPersists = lasting, lasting != ""
 	}
 	return v
 }
 
 func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bool) rolloutPod {
-	text, _ := trouble(pod)
+	text, _ := podProblem(pod)
 	replica := s.view.Replicas[pod.Name]
 	p := rolloutPod{
-		name:     pod.Name,
-		uid:      pod.UID,
-		outdated: isOutdated(set, pod),
-		surplus:  surplus(s, pod, sizeOf(set)),
-		stopping: stopped || !pod.DeletionTimestamp.IsZero(),
-		ready:    isReady(pod),
-		running:  routerRuns(pod),
-		hasRun:   routerHasRun(pod),
-		marked:   lostrouters.Marked(pod) && !isLostToMostNodes(s, pod),
-		trouble:  text,
-		heard:    replica.Believed && replica.State != nil,
-		unheard:  strings.TrimRight(replica.Trouble, "."),
+		name:       pod.Name,
+		uid:        pod.UID,
+		outdated:   isOutdated(set, pod),
+		surplus:    surplus(s, pod, sizeOf(set)),
+		stopping:   stopped || !pod.DeletionTimestamp.IsZero(),
+		ready:      isReady(pod),
+		running:    routerRuns(pod),
+		hasRun:     routerHasRun(pod),
+		markedLost: lostrouters.Marked(pod) && !isLostToMostNodes(s, pod),
+		problem:    text,
+		stateKnown: replica.Believed && replica.State != nil,
+		stateError: strings.TrimRight(replica.Trouble, "."),
 	}
-	if p.heard {
-		p.current = s.memory.compiled.TooLarge() || replica.State.Documents.Hash == s.memory.compiled.Hash
-		p.refused = strings.TrimRight(replica.State.Documents.Error, ".")
-		p.keyless = len(replica.State.Keys) == 0
+	if p.stateKnown {
+		p.hasLatestSnapshot = s.memory.compiled.TooLarge() || replica.State.Documents.Hash == s.memory.compiled.Hash
+		p.snapshotError = strings.TrimRight(replica.State.Documents.Error, ".")
+		p.reportsNoKeys = len(replica.State.Keys) == 0
 	}
 	return p
 }
@@ -339,13 +339,13 @@ func surplus(s *scope, pod *corev1.Pod, size int32) bool {
 
 // servingMembers returns the sorted member names of the serving routers as one string. The string changes whenever a router
 // restarts.
-func runsOf(view routerstate.View) string {
-	var runs []string
+func servingMembers(view routerstate.View) string {
+	var members []string
 	for _, replica := range view.Replicas {
 		if replica.Serving() {
-			runs = append(runs, replica.State.Member)
+			members = append(members, replica.State.Member)
 		}
 	}
-	slices.Sort(runs)
-	return strings.Join(runs, " ")
+	slices.Sort(members)
+	return strings.Join(members, " ")
 }

@@ -38,7 +38,7 @@ func resourcesSufficient(o observation) conditions.State {
 				"Router %s: %s Other routers may drop it as lost: raise or remove spec.pod.resources.limits.cpu.", pod.name, sentence(state.CPUShortage)))
 		}
 	}
-	last, kept := o.last[v1alpha1.ConditionResourcesSufficient]
+	last, kept := o.previous[v1alpha1.ConditionResourcesSufficient]
 	if kept && last.Reason != reasonOutOfMemory {
 		return last
 	}

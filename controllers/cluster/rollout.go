@@ -56,14 +56,14 @@ type decision struct {
 	uid             types.UID
 	reason, message string
 	// needsUser is true if the wait cannot end without a user's action.
-	lasting bool
+	needsUser bool
 	// conditional is true if the pod may be stopped only after two further checks: the trial of a new default image, and the
 	// dry run of the replacement pod.
 	conditional bool
 }
 
 // isRoutine reports whether the decision is a normal step of a rolling update, which needs no attention.
-func (d decision) ordinary() bool {
+func (d decision) isRoutine() bool {
 	switch d.reason {
 	case ReasonRouterBroken, ReasonRouterNotHeard, ReasonSnapshotRefused, ReasonListsDiffer, ReasonReplacingKey,
 		ReasonMajorityAtRisk, ReasonDisruptionBudget, reasonNoRoom, ReasonCertificateMissing, ReasonCertificateInvalid,
@@ -87,14 +87,14 @@ type rolloutView struct {
 	// status message about a rotation of the gossip key. The rollout waits while either is not empty.
 	disagreement, rotation string
 	// disagreementPersists is true if the routers have disagreed for at least gracePeriod.
-	lasting bool
+	disagreementPersists bool
 	// set is the name of the StatefulSet. createError says why the StatefulSet controller cannot create a pod, or is "".
-	set, refusal string
+	set, createError string
 	// rejected is a pod of the new template that a kubelet has refused to admit, or nil.
 	rejected *rejectedPod
 	// listenerProblem says why the listener's certificate or client CA is missing, invalid or expired. It is nil if both are
 	// usable.
-	files *conditions.State
+	listenerProblem *conditions.State
 	// forced is true if the user has set the force-update annotation for this rollout. forceAdvice is the sentence for the
 	// status that explains how to set it.
 	forced      bool
@@ -125,18 +125,18 @@ type rolloutPod struct {
 	hasRun bool
 	// markedLost is true if the pod is unready only because an operator could not reach it, and that operator may itself be
 	// cut off.
-	marked bool
+	markedLost bool
 	// problem says why the pod does not become ready. It is empty during a normal start.
-	trouble string
+	problem string
 	// stateKnown is true if the operator receives the router's state. Otherwise stateError says why not.
-	heard   bool
-	unheard string
+	stateKnown bool
+	stateError string
 	// hasLatestSnapshot is true if the router serves the published snapshot. snapshotError is the router's error in loading
 	// that snapshot, or "".
-	current bool
-	refused string
+	hasLatestSnapshot bool
+	snapshotError     string
 	// reportsNoKeys is true if the router's state lists no gossip keys, as with routers of older releases.
-	keyless bool
+	reportsNoKeys bool
 }
 
 // decide returns the next step of a rolling update. No other function may allow a pod to be stopped for an update.
@@ -168,60 +168,60 @@ func decide(v rolloutView) decision {
 	if len(outdated) == 0 {
 		return decision{}
 	}
-	broken := unready(updated, func(p rolloutPod) bool { return p.trouble != "" })
+	broken := lastUnready(updated, func(p rolloutPod) bool { return p.problem != "" })
 	if v.rejected != nil {
-		broken = &rolloutPod{name: v.rejected.name, trouble: v.rejected.trouble}
+		broken = &rolloutPod{name: v.rejected.name, problem: v.rejected.problem}
 	}
 	// Prefer a pod that has never run, because nothing can block its deletion.
-	neverRan := unready(outdated, func(p rolloutPod) bool { return !p.running && !p.hasRun })
-	betweenRuns := unready(outdated, func(p rolloutPod) bool { return !p.running })
+	neverRan := lastUnready(outdated, func(p rolloutPod) bool { return !p.running && !p.hasRun })
+	betweenRuns := lastUnready(outdated, func(p rolloutPod) bool { return !p.running })
 	if p := cmp.Or(neverRan, betweenRuns); p != nil && broken == nil {
-		return v.unlessHeld(*p, p.act(actionRemove, ReasonRemoving, "Replacing pod %s: it is not running a router.", p.name))
+		return v.unlessBlocked(*p, p.newDecision(actionRemove, ReasonRemoving, "Replacing pod %s: it is not running a router.", p.name))
 	}
-	if unusable(v.files) {
-		return decision{action: actionWait, reason: v.files.Reason, message: v.files.Message}
+	if preventsStart(v.listenerProblem) {
+		return decision{action: actionWait, reason: v.listenerProblem.Reason, message: v.listenerProblem.Message}
 	}
-	marked := unready(outdated, func(p rolloutPod) bool { return p.marked })
-	switch starting := unready(updated, nil); {
+	marked := lastUnready(outdated, func(p rolloutPod) bool { return p.markedLost })
+	switch starting := lastUnready(updated, nil); {
 	case broken != nil:
 		return broken.wait(ReasonRouterBroken,
-			"Pod %s was replaced and is not ready: %s The other routers are not replaced until it is: correct the spec, or revert it.", broken.name, broken.trouble)
+			"Pod %s was replaced and is not ready: %s The other routers are not replaced until it is: correct the spec, or revert it.", broken.name, broken.problem)
 	case stopping != nil:
 		return stopping.wait(ReasonRouterStopping, "%s is being stopped.", stopping.name)
 	case present < v.desired:
-		return decision{action: actionWait, reason: ReasonPodMissing, message: podsMissing(present, v.desired, v.set, v.refusal)}
+		return decision{action: actionWait, reason: ReasonPodMissing, message: podsMissing(present, v.desired, v.set, v.createError)}
 	case starting != nil:
 		return starting.wait(ReasonRouterStarting, "Pod %s was replaced and is starting: if this persists, see its log.", starting.name)
 	case marked != nil:
 		return marked.wait(ReasonRouterLost, "Router %s is unreachable.", marked.name)
 	}
-	if p := unready(outdated, nil); p != nil {
-		return v.unlessHeld(*p, p.act(actionDrain, ReasonDraining, "Replacing pod %s: it is not ready.", p.name))
+	if p := lastUnready(outdated, nil); p != nil {
+		return v.unlessBlocked(*p, p.newDecision(actionDrain, ReasonDraining, "Replacing pod %s: it is not ready.", p.name))
 	}
-	if hold := v.hold(outdated, updated, serving); hold != nil {
+	if hold := v.waitBeforeDrain(outdated, updated, serving); hold != nil {
 		return *hold
 	}
 	p := outdated[len(outdated)-1]
-	return v.unlessHeld(p, p.act(actionDrain, ReasonDraining, "Replacing pod %s: its router is draining.", p.name))
+	return v.unlessBlocked(p, p.newDecision(actionDrain, ReasonDraining, "Replacing pod %s: its router is draining.", p.name))
 }
 
 // unlessBlocked returns stop, the decision to stop p. It returns a decision to wait instead if p's replacement might not
 // start.
-func (v rolloutView) unlessHeld(p rolloutPod, stop decision) decision {
+func (v rolloutView) unlessBlocked(p rolloutPod, stop decision) decision {
 	// Stopping p although its replacement might not start risks losing a router, so it is allowed only while no other pod is
 	// missing.
 	mayOverride := v.hasAllPods()
 	switch {
 	case !p.ready && !p.hasRun, v.forced && mayOverride:
 		return stop
-	case unusable(v.files):
-		return decision{action: actionWait, reason: v.files.Reason, message: v.files.Message}
+	case preventsStart(v.listenerProblem):
+		return decision{action: actionWait, reason: v.listenerProblem.Reason, message: v.listenerProblem.Message}
 	case v.trial != nil && (p.ready || v.trial.State == trial.Failed):
 		return v.awaitTrial(p)
 	case v.obstacle.Uncertain && v.longOutage && mayOverride:
 		return stop
 	case v.obstacle.Message != "":
-		return v.awaitRoom(p)
+		return v.awaitCapacity(p)
 	}
 	stop.conditional = true
 	return stop
@@ -248,14 +248,14 @@ func (v rolloutView) awaitTrial(p rolloutPod) decision {
 	wait := p.wait(reasonImageTrialFailed,
 		"The new default image %s has failed in WampCluster %s: %s Provide a working image, or roll the operator back. %s",
 		v.defaultImage, v.trial.Name, v.trial.Failure, v.forceAdvice)
-	wait.lasting = true
+	wait.needsUser = true
 	return wait
 }
 
 // awaitCapacity returns the decision to keep p because its replacement could not be created or scheduled (v.obstacle).
-func (v rolloutView) awaitRoom(p rolloutPod) decision {
+func (v rolloutView) awaitCapacity(p rolloutPod) decision {
 	wait := p.wait(reasonNoRoom, "%s", v.obstacle.Message)
-	wait.lasting = !v.obstacle.Transient
+	wait.needsUser = !v.obstacle.Transient
 	if v.obstacle.Uncertain && !v.forced {
 		wait.message += " " + v.forceAdvice
 	}
@@ -264,44 +264,44 @@ func (v rolloutView) awaitRoom(p rolloutPod) decision {
 
 // waitBeforeDrain returns a decision to wait if the cluster is not healthy enough to stop a serving router, and otherwise
 // nil.
-func (v rolloutView) hold(outdated, updated, serving []rolloutPod) *decision {
+func (v rolloutView) waitBeforeDrain(outdated, updated, serving []rolloutPod) *decision {
 	held := func(d decision) *decision { return &d }
 	// Finish scaling before the rollout, unless scaling is blocked by a problem that new pods may fix.
-	if v.scaling.action == actionWait && v.scaling.ordinary() {
+	if v.scaling.action == actionWait && v.scaling.isRoutine() {
 		return &v.scaling
 	}
 	for _, p := range serving {
 		switch {
-		case p.heard:
-		case p.unheard == "":
+		case p.stateKnown:
+		case p.stateError == "":
 			return held(p.wait(ReasonNotHeardYet, "Router %s has not reported its state yet.", p.name))
-		case rejectsToken(p.unheard):
-			return held(p.wait(ReasonRouterNotHeard, lacksToken, p.name))
+		case rejectsToken(p.stateError):
+			return held(p.wait(ReasonRouterNotHeard, staleTokenMessage, p.name))
 		default:
 			return held(p.wait(ReasonRouterNotHeard,
 				"The operator cannot read the state of router %s (%s), so it replaces no other router: allow it to connect to port %d of the router pods, or delete that pod.",
-				p.name, p.unheard, resource.PortAdmin))
+				p.name, p.stateError, resource.PortAdmin))
 		}
 	}
 	for _, p := range updated {
 		switch {
-		case p.refused != "":
+		case p.snapshotError != "":
 			return held(p.wait(ReasonSnapshotRefused,
-				"Router %s was replaced and cannot load the snapshot (%s): use a router image of the operator's version.", p.name, p.refused))
-		case !p.current:
+				"Router %s was replaced and cannot load the snapshot (%s): use a router image of the operator's version.", p.name, p.snapshotError))
+		case !p.hasLatestSnapshot:
 			return held(p.wait(ReasonPending, "Router %s was replaced and does not serve the latest snapshot yet.", p.name))
 		}
 	}
 	if v.disagreement != "" {
 		reason := ReasonRoutersSettling
-		if v.lasting {
+		if v.disagreementPersists {
 			reason = ReasonListsDiffer
 		}
 		return &decision{action: actionWait, reason: reason, message: "The routers do not agree: " + v.disagreement}
 	}
 	// Wait for a rotation of the gossip key, unless an outdated router is too old to report its keys. The rotation cannot
 	// finish until that router has been replaced.
-	if v.rotation != "" && !slices.ContainsFunc(outdated, func(p rolloutPod) bool { return p.keyless }) {
+	if v.rotation != "" && !slices.ContainsFunc(outdated, func(p rolloutPod) bool { return p.reportsNoKeys }) {
 		return &decision{action: actionWait, reason: ReasonReplacingKey, message: v.rotation}
 	}
 	// Keep the majority. With fewer than three replicas, stopping any router loses it, so waiting would not help.
@@ -313,19 +313,19 @@ func (v rolloutView) hold(outdated, updated, serving []rolloutPod) *decision {
 }
 
 // lastUnready returns the last unready pod that satisfies matches, or nil. A nil matches accepts every pod.
-func unready(pods []rolloutPod, also func(rolloutPod) bool) *rolloutPod {
+func lastUnready(pods []rolloutPod, matches func(rolloutPod) bool) *rolloutPod {
 	for i := len(pods) - 1; i >= 0; i-- {
-		if !pods[i].ready && (also == nil || also(pods[i])) {
+		if !pods[i].ready && (matches == nil || matches(pods[i])) {
 			return &pods[i]
 		}
 	}
 	return nil
 }
 
-func (p rolloutPod) act(a action, reason, format string, args ...any) decision {
+func (p rolloutPod) newDecision(a action, reason, format string, args ...any) decision {
 	return decision{action: a, pod: p.name, uid: p.uid, reason: reason, message: fmt.Sprintf(format, args...)}
 }
 
 func (p rolloutPod) wait(reason, format string, args ...any) decision {
-	return p.act(actionWait, reason, format, args...)
+	return p.newDecision(actionWait, reason, format, args...)
 }

@@ -26,7 +26,7 @@ func fleet(n int, change func(*rolloutView)) rolloutView {
 	for i := range n {
 		v.pods = append(v.pods, rolloutPod{
 			name: fmt.Sprintf("demo-%d", i), uid: types.UID(fmt.Sprintf("uid-%d", i)),
-			outdated: true, ready: true, running: true, heard: true, current: true,
+			outdated: true, ready: true, running: true, stateKnown: true, hasLatestSnapshot: true,
 		})
 	}
 	if change != nil {
@@ -43,7 +43,7 @@ func TestDecide(t *testing.T) {
 			v.pods[i].outdated = false
 		}
 	}
-	down := func(p *rolloutPod) { p.ready, p.running, p.heard = false, false, false }
+	down := func(p *rolloutPod) { p.ready, p.running, p.stateKnown = false, false, false }
 	for _, c := range []struct {
 		name                string
 		v                   rolloutView
@@ -55,20 +55,20 @@ func TestDecide(t *testing.T) {
 		{"then the one before", fleet(3, func(v *rolloutView) { updated(v, 2) }), "drain", "demo-1", ReasonDraining, ""},
 		{"a router is being stopped", fleet(3, func(v *rolloutView) { v.pods[2].stopping = true }), "wait", "demo-2", ReasonRouterStopping, ""},
 		{"its successor is not there yet", fleet(3, func(v *rolloutView) { v.pods = v.pods[:2] }), "wait", "", ReasonPodMissing, "2 of 3 pods"},
-		{"and cannot be made", fleet(3, func(v *rolloutView) { v.pods, v.refusal = v.pods[:2], "exceeded quota: pods" }),
+		{"and cannot be made", fleet(3, func(v *rolloutView) { v.pods, v.createError = v.pods[:2], "exceeded quota: pods" }),
 			"wait", "", ReasonPodMissing, "2 of 3 pods exist, and Kubernetes cannot create another: exceeded quota: pods."},
 		{"its successor starts", fleet(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]) }), "wait", "demo-2", ReasonRouterStarting, ""},
 		{"its successor runs and is not ready", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready = false }),
 			"wait", "demo-2", ReasonRouterStarting, ""},
-		{"the new image cannot be had", fleet(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]); v.pods[2].trouble = image }),
+		{"the new image cannot be had", fleet(3, func(v *rolloutView) { updated(v, 2); down(&v.pods[2]); v.pods[2].problem = image }),
 			"wait", "demo-2", ReasonRouterBroken, image + " The other routers are not replaced until it is: correct the spec"},
 		{"and an old router crashes: the new image would not help it", fleet(3, func(v *rolloutView) {
 			updated(v, 2)
 			down(&v.pods[2])
 			down(&v.pods[1])
-			v.pods[2].trouble = image
+			v.pods[2].problem = image
 		}), "wait", "demo-2", ReasonRouterBroken, ""},
-		{"the image was corrected", fleet(3, func(v *rolloutView) { down(&v.pods[2]); v.pods[2].trouble = image }),
+		{"the image was corrected", fleet(3, func(v *rolloutView) { down(&v.pods[2]); v.pods[2].problem = image }),
 			"remove", "demo-2", ReasonRemoving, "not running a router"},
 		{"and goes back to what the others have", fleet(3, func(v *rolloutView) { updated(v, 0, 1); down(&v.pods[2]) }), "remove", "demo-2", ReasonRemoving, ""},
 		{"none ever served: they do not wait for one another", fleet(3, func(v *rolloutView) {
@@ -82,29 +82,34 @@ func TestDecide(t *testing.T) {
 			"drain", "demo-0", ReasonDraining, "it is not ready"},
 		{"but not while a new one starts", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].ready, v.pods[0].ready = false, false }),
 			"wait", "demo-2", ReasonRouterStarting, ""},
-		{"a router is not heard", fleet(3, func(v *rolloutView) { v.pods[0].heard, v.pods[0].unheard = false, "connection refused" }),
+		{"a router is not heard", fleet(3, func(v *rolloutView) { v.pods[0].stateKnown, v.pods[0].stateError = false, "connection refused" }),
 			"wait", "demo-0", ReasonRouterNotHeard, "demo-0 (connection refused)"},
-		{"a router has still to be heard", fleet(3, func(v *rolloutView) { v.pods[0].heard = false }), "wait", "demo-0", ReasonNotHeardYet, ""},
-		{"the new one is behind", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].current = false }), "wait", "demo-2", ReasonPending, ""},
-		{"the new one cannot read it", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].current, v.pods[2].refused = false, "line 3" }),
+		{"a router has still to be heard", fleet(3, func(v *rolloutView) { v.pods[0].stateKnown = false }), "wait", "demo-0", ReasonNotHeardYet, ""},
+		{"the new one is behind", fleet(3, func(v *rolloutView) { updated(v, 2); v.pods[2].hasLatestSnapshot = false }), "wait", "demo-2", ReasonPending, ""},
+		{"the new one cannot read it", fleet(3, func(v *rolloutView) {
+			updated(v, 2)
+			v.pods[2].hasLatestSnapshot, v.pods[2].snapshotError = false, "line 3"
+		}),
 			"wait", "demo-2", ReasonSnapshotRefused, "(line 3)"},
-		{"an old one cannot read it: the new one is to", fleet(3, func(v *rolloutView) { v.pods[1].current, v.pods[1].refused = false, "line 3" }),
+		{"an old one cannot read it: the new one is to", fleet(3, func(v *rolloutView) { v.pods[1].hasLatestSnapshot, v.pods[1].snapshotError = false, "line 3" }),
 			"drain", "demo-2", ReasonDraining, ""},
 		{"there is no certificate for it", fleet(3, func(v *rolloutView) {
-			v.files = &conditions.State{Reason: ReasonCertificateMissing, Message: "There is no Secret."}
+			v.listenerProblem = &conditions.State{Reason: ReasonCertificateMissing, Message: "There is no Secret."}
 		}), "wait", "", ReasonCertificateMissing, "There is no Secret."},
 		{"one that hangs for that says so", fleet(3, func(v *rolloutView) {
 			updated(v, 2)
 			v.pods[2].ready = false
-			v.files = &conditions.State{Reason: ReasonCertificateMissing, Message: "There is no Secret."}
+			v.listenerProblem = &conditions.State{Reason: ReasonCertificateMissing, Message: "There is no Secret."}
 		}), "wait", "", ReasonCertificateMissing, "There is no Secret."},
-		{"the certificate has ended, for old and new", fleet(3, func(v *rolloutView) { v.files = &conditions.State{Reason: ReasonCertificateExpired} }),
+		{"the certificate has ended, for old and new", fleet(3, func(v *rolloutView) { v.listenerProblem = &conditions.State{Reason: ReasonCertificateExpired} }),
 			"drain", "demo-2", ReasonDraining, ""},
-		{"lists differ", fleet(3, func(v *rolloutView) { v.disagreement, v.lasting = "demo-0 is not connected to demo-1.", true }),
+		{"lists differ", fleet(3, func(v *rolloutView) {
+			v.disagreement, v.disagreementPersists = "demo-0 is not connected to demo-1.", true
+		}),
 			"wait", "", ReasonListsDiffer, "is not connected to demo-1"},
 		{"lists differ for a moment", fleet(3, func(v *rolloutView) { v.disagreement = "demo-0 is not connected to demo-1." }), "wait", "", ReasonRoutersSettling, ""},
 		{"a key is being replaced", fleet(3, func(v *rolloutView) { v.rotation = "The key." }), "wait", "", ReasonReplacingKey, "The key."},
-		{"which waits for an old router that knows no keys", fleet(3, func(v *rolloutView) { v.rotation, v.pods[1].keyless = "The key.", true }),
+		{"which waits for an old router that knows no keys", fleet(3, func(v *rolloutView) { v.rotation, v.pods[1].reportsNoKeys = "The key.", true }),
 			"drain", "demo-2", ReasonDraining, ""},
 		{"one that is removed anyway does not count", fleet(4, func(v *rolloutView) {
 			v.majority = true
@@ -140,7 +145,7 @@ func TestMajorityIsKept(t *testing.T) {
 		t.Errorf("%+v: two of three are a majority", d)
 	}
 	v.desired = 5
-	if d := (rolloutView{desired: 5, majority: true}).hold(nil, nil, v.pods[:3]); d == nil || d.reason != ReasonMajorityAtRisk {
+	if d := (rolloutView{desired: 5, majority: true}).waitBeforeDrain(nil, nil, v.pods[:3]); d == nil || d.reason != ReasonMajorityAtRisk {
 		t.Errorf("%+v: two of five are none", d)
 	}
 }
@@ -190,7 +195,7 @@ func TestRolloutEnds(t *testing.T) {
 					p.stopping = true
 				case random.IntN(2) == 0: // time goes by
 					if p.stopping {
-						*p = rolloutPod{name: p.name, uid: "new", heard: true, current: true}
+						*p = rolloutPod{name: p.name, uid: "new", stateKnown: true, hasLatestSnapshot: true}
 					} else if !p.outdated {
 						p.running, p.ready = true, true
 					}
@@ -248,7 +253,7 @@ func TestWhenAnUnreadyPodStays(t *testing.T) {
 			v.desired++
 		}
 		if broken {
-			v.pods[1].trouble = "cannot pull the image"
+			v.pods[1].problem = "cannot pull the image"
 		}
 		if failedTrial {
 			v.trial = &trial.Cluster{State: trial.Failed}
@@ -259,11 +264,11 @@ func TestWhenAnUnreadyPodStays(t *testing.T) {
 			v.obstacle = placement.Obstacle{Message: "refused", Uncertain: has(8)}
 		}
 		if has(9) {
-			v.files = &conditions.State{Reason: ReasonCertificateMissing}
+			v.listenerProblem = &conditions.State{Reason: ReasonCertificateMissing}
 		}
 
 		lastResort := v.obstacle.Uncertain && v.longOutage && !missing
-		held := failedTrial || v.files != nil || refused && !lastResort
+		held := failedTrial || v.listenerProblem != nil || refused && !lastResort
 		overridden := v.forced && !missing
 		want := broken || v.pods[0].hasRun && held && !overridden
 		got := decide(v)
@@ -301,7 +306,7 @@ func TestLongOutageAllowsOneReplacement(t *testing.T) {
 	expect(0, false)
 	expect(stallTimeout-time.Second, false)
 	expect(time.Second, true)
-	if err := r.act(t.Context(), s, pod, false); err != nil {
+	if err := r.stopPod(t.Context(), s, pod, false); err != nil {
 		t.Fatal(err)
 	}
 	expect(time.Second, false)

@@ -28,44 +28,44 @@ func (k keyState) equal(other keyState) bool {
 type keyReport struct {
 	name string
 	// stateKnown is true if the router's state stream is connected, so that the report is current.
-	heard bool
+	stateKnown bool
 	// keys are the fingerprints of the router's keys, with the sending key first. loadError says why the router could not
 	// load the key file, or is "".
-	keys    []string
-	trouble string
+	keys      []string
+	loadError string
 }
 
 // compatibleWith reports whether this router can communicate with a router whose key fingerprints are next: each must accept
 // the other's sending key.
-func (r keyReport) fits(next []string) bool {
-	return r.heard && len(r.keys) > 0 && slices.Contains(next, r.keys[0]) && slices.Contains(r.keys, next[0])
+func (r keyReport) compatibleWith(next []string) bool {
+	return r.stateKnown && len(r.keys) > 0 && slices.Contains(next, r.keys[0]) && slices.Contains(r.keys, next[0])
 }
 
 // describe returns the router's name for a status message. If more than a delay keeps the router from loading new keys, the
 // cause follows in parentheses.
-func (r keyReport) why() string {
+func (r keyReport) describe() string {
 	switch {
-	case !r.heard:
+	case !r.stateKnown:
 		return r.name + " (the operator cannot read its state)"
 	case len(r.keys) == 0:
 		return r.name + " (it does not report its keys: use a router image of the operator's version)"
-	case r.trouble != "":
-		return r.name + " (" + strings.TrimRight(r.trouble, ".") + ")"
+	case r.loadError != "":
+		return r.name + " (" + strings.TrimRight(r.loadError, ".") + ")"
 	}
 	return r.name
 }
 
 // maxListedRouters is the most routers that the status message about a key rotation names.
-const maxWaiting = 5
+const maxListedRouters = 5
 
-func waitingFor(late []keyReport) string {
+func listRouters(late []keyReport) string {
 	var names []string
 	for i, r := range late {
-		if i == maxWaiting {
+		if i == maxListedRouters {
 			names = append(names, fmt.Sprintf("%d more", len(late)-i))
 			break
 		}
-		names = append(names, r.why())
+		names = append(names, r.describe())
 	}
 	return strings.Join(names, ", ")
 }
@@ -79,29 +79,29 @@ func waitingFor(late []keyReport) string {
 // rotation afterwards.
 func nextKeys(have keyState, request string, routers []keyReport, newKey func() []byte) (next keyState, waits string) {
 	next = have
-	ready, aim := func(r keyReport) bool { return r.fits(v1alpha1.KeyFingerprints(next.keys)) }, ""
+	ready, aim := func(r keyReport) bool { return r.compatibleWith(v1alpha1.KeyFingerprints(next.keys)) }, ""
 	fingerprints := v1alpha1.KeyFingerprints(have.keys)
-	place := slices.Index(fingerprints, have.next)
+	position := slices.Index(fingerprints, have.next)
 	switch {
 	case have.request == "" && (request == "" || request == have.done):
 		return have, ""
-	case have.request == "" || place < 0: // a rotation starts, or the new key was removed from the Secret
+	case have.request == "" || position < 0: // a rotation starts, or the new key was removed from the Secret
 		if have.request == "" {
 			next.request = request
 		}
 		key := newKey()
 		next.keys, next.next = append(slices.Clone(have.keys), key), v1alpha1.KeyFingerprints([][]byte{key})[0]
 		aim = "to use a key of the Secret"
-	case place > 0:
-		key := have.keys[place]
-		next.keys = append([][]byte{key}, slices.Delete(slices.Clone(have.keys), place, place+1)...)
+	case position > 0:
+		key := have.keys[position]
+		next.keys = append([][]byte{key}, slices.Delete(slices.Clone(have.keys), position, position+1)...)
 		aim = "to accept the new key"
 	case len(have.keys) > 1:
 		next.keys = have.keys[:1]
 		aim = "to use the new key"
 	default:
 		next.request, next.next, next.done = "", "", have.request
-		ready = func(r keyReport) bool { return r.heard && slices.Equal(r.keys, fingerprints) }
+		ready = func(r keyReport) bool { return r.stateKnown && slices.Equal(r.keys, fingerprints) }
 		aim = "to drop the old key"
 	}
 	var late []keyReport
@@ -111,7 +111,7 @@ func nextKeys(have keyState, request string, routers []keyReport, newKey func() 
 		}
 	}
 	if len(late) > 0 {
-		return have, fmt.Sprintf("The gossip key is being replaced and waits for routers %s: %s.", aim, waitingFor(late))
+		return have, fmt.Sprintf("The gossip key is being replaced and waits for routers %s: %s.", aim, listRouters(late))
 	}
 	return next, ""
 }
@@ -123,7 +123,7 @@ func keyMismatch(have keyState, routers []keyReport) (names []string) {
 		return nil
 	}
 	for _, r := range routers {
-		if r.heard && len(r.keys) > 0 && !r.fits(v1alpha1.KeyFingerprints(have.keys)) {
+		if r.stateKnown && len(r.keys) > 0 && !r.compatibleWith(v1alpha1.KeyFingerprints(have.keys)) {
 			names = append(names, r.name)
 		}
 	}

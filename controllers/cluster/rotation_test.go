@@ -36,7 +36,7 @@ func holds(names ...string) (out [][]byte) {
 // The steps, one by one, and what each waits for.
 func TestNextKeys(t *testing.T) {
 	router := func(keys ...string) keyReport {
-		return keyReport{name: "demo-0", heard: true, keys: prints(keys...)}
+		return keyReport{name: "demo-0", stateKnown: true, keys: prints(keys...)}
 	}
 	under := func(keys ...string) keyState {
 		return keyState{keys: holds(keys...), request: "2", next: prints("new")[0], done: "1"}
@@ -54,10 +54,10 @@ func TestNextKeys(t *testing.T) {
 		"asked and done":                   {settled, "1", []keyReport{router("old")}, settled, ""},
 		"asked":                            {settled, "2", []keyReport{router("old")}, under("old", "new"), ""},
 		"asked, and a router is not heard": {settled, "2", []keyReport{{name: "demo-1"}}, settled, "demo-1 (the operator cannot read its state)"},
-		"asked, and a router is too old":   {settled, "2", []keyReport{{name: "demo-1", heard: true}}, settled, "use a router image of the operator's version"},
+		"asked, and a router is too old":   {settled, "2", []keyReport{{name: "demo-1", stateKnown: true}}, settled, "use a router image of the operator's version"},
 		"the old key alone is read":        {under("old", "new"), "2", []keyReport{router("old", "new"), router("old")}, under("old", "new"), "waits for routers to accept the new key: demo-0."},
 		"both are read":                    {under("old", "new"), "2", []keyReport{router("old", "new")}, under("new", "old"), ""},
-		"a router refuses the file": {under("old", "new"), "2", []keyReport{{name: "demo-2", heard: true, keys: prints("old"), trouble: "line 2: no base64."}},
+		"a router refuses the file": {under("old", "new"), "2", []keyReport{{name: "demo-2", stateKnown: true, keys: prints("old"), loadError: "line 2: no base64."}},
 			under("old", "new"), "demo-2 (line 2: no base64)"},
 		"the old one is still used":      {under("new", "old"), "2", []keyReport{router("old", "new")}, under("new", "old"), "to use the new key: demo-0."},
 		"the new one is used":            {under("new", "old"), "2", []keyReport{router("new", "old")}, under("new"), ""},
@@ -104,7 +104,7 @@ func TestRotationNeverSplits(t *testing.T) {
 		pass := func(heard func() bool) {
 			var reports []keyReport
 			for name, keys := range running {
-				reports = append(reports, keyReport{name: name, heard: heard(), keys: keys})
+				reports = append(reports, keyReport{name: name, stateKnown: heard(), keys: keys})
 			}
 			// The decision depends on the Secret and on what is heard alone: any operator makes it.
 			secret, _ = nextKeys(secret, request, reports, fresh)
@@ -180,7 +180,7 @@ func TestKeyReports(t *testing.T) {
 	s.view.Replicas["lost"] = routerstate.Replica{State: state}
 	var got []string
 	for _, r := range keyReports(s) {
-		got = append(got, fmt.Sprintf("%s %v %v %s", r.name, r.heard, r.keys, r.trouble))
+		got = append(got, fmt.Sprintf("%s %v %v %s", r.name, r.stateKnown, r.keys, r.loadError))
 	}
 	want := []string{"heard true [k] e", "silent false [] ", "leaving true [k] e", "lost false [] "}
 	if !slices.Equal(got, want) {
@@ -192,8 +192,8 @@ func TestKeyReports(t *testing.T) {
 func TestStrangers(t *testing.T) {
 	have := keyState{keys: holds("a")}
 	routers := []keyReport{
-		{name: "demo-0", heard: true, keys: prints("a")}, {name: "demo-1", heard: true, keys: prints("b")},
-		{name: "demo-2", heard: true}, {name: "demo-3"},
+		{name: "demo-0", stateKnown: true, keys: prints("a")}, {name: "demo-1", stateKnown: true, keys: prints("b")},
+		{name: "demo-2", stateKnown: true}, {name: "demo-3"},
 	}
 	if got := keyMismatch(have, routers); !slices.Equal(got, []string{"demo-1"}) {
 		t.Errorf("%v", got)

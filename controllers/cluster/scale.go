@@ -23,7 +23,7 @@ import (
 
 // scaleState records the last scaling step between reconciles, because the cache may not show that step yet. "Cluster size"
 // means the number of routers among which a majority is counted.
-type scale struct {
+type scaleState struct {
 	// restored is true once size, published and memory.routers have been initialized from the StatefulSet and the published
 	// snapshot.
 	restored bool
@@ -36,16 +36,16 @@ type scale struct {
 	announcing bool
 	// informed is the set of pods whose routers have reported a snapshot with the cluster size informedSize. A pod stays in
 	// the set when it becomes unreachable, because its router keeps that size.
-	informed   map[types.UID]bool
-	informedOf int32
+	informed     map[types.UID]bool
+	informedSize int32
 	// lastJoined measures how long the newest router has been connected to the others without being included in the cluster
 	// size.
-	lastJoined spell
+	lastJoined conditionTimer
 }
 
 // voteDelay is the time after which a new router is assumed to have voted in the elections of all active callees. A router
 // does not vote in its first second.
-const votesAfter = 2 * time.Second
+const voteDelay = 2 * time.Second
 
 // planScaling sets s.step to the next scaling step: the StatefulSet's replicas, and the cluster size for the snapshot, from
 // which routers compute the majority.
@@ -64,7 +64,7 @@ func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 		return nil
 	}
 	m := &s.memory.scale
-	noteInformed(s)
+	recordInformed(s)
 	state := scaling.State{
 		Desired:    desired,
 		Size:       int(m.size),
@@ -73,7 +73,7 @@ func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 		Pods:       scalingPods(s),
 	}
 	isNew := func(p scaling.Pod) bool { return p.Number >= state.Count && p.Joined }
-	state.LastVotes = s.hasLasted(&m.lastJoined, slices.ContainsFunc(state.Pods, isNew), votesAfter)
+	state.LastHasVoted = s.hasLasted(&m.lastJoined, slices.ContainsFunc(state.Pods, isNew), voteDelay)
 	if set != nil && (unobserved(set) || sizeOf(set) != m.size) {
 		state.Unsettled = int(max(sizeOf(set), set.Status.Replicas))
 	}
@@ -84,17 +84,17 @@ func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 }
 
 // recordInformed records which routers have loaded a snapshot with the current cluster size.
-func noteInformed(s *scope) {
+func recordInformed(s *scope) {
 	m := &s.memory.scale
 	informed := map[types.UID]bool{}
 	for i := range s.pods {
 		pod := &s.pods[i]
 		replica := s.view.Replicas[pod.Name]
-		current := heard(replica) && s.memory.compiled != nil && replica.State.Documents.Hash == s.memory.compiled.Hash
-		informed[pod.UID] = current || m.informed[pod.UID] && m.informedOf == s.memory.routers
+		current := hasState(replica) && s.memory.compiled != nil && replica.State.Documents.Hash == s.memory.compiled.Hash
+		informed[pod.UID] = current || m.informed[pod.UID] && m.informedSize == s.memory.routers
 	}
 	m.informed = informed
-	m.informedOf = s.memory.routers
+	m.informedSize = s.memory.routers
 }
 
 // restoreScale initializes the scaling state from the StatefulSet and the published snapshot, so that a restarted operator
@@ -103,12 +103,12 @@ func (r *Reconciler) restoreScale(ctx context.Context, s *scope, set *appsv1.Sta
 	if s.memory.scale.restored {
 		return nil
 	}
-	parts, err := r.published(ctx, s)
+	parts, err := r.snapshotConfigMaps(ctx, s)
 	if err != nil {
 		return err
 	}
 	if parts[0] != nil {
-		s.memory.scale.published = countIn([]byte(parts[0].Data[resource.SnapshotFile]))
+		s.memory.scale.published = clusterSizeIn([]byte(parts[0].Data[resource.SnapshotFile]))
 		s.memory.routers = s.memory.scale.published.Routers
 	}
 	if set != nil {
@@ -120,7 +120,7 @@ func (r *Reconciler) restoreScale(ctx context.Context, s *scope, set *appsv1.Sta
 
 // clusterSizeIn parses the cluster size from the first part of a snapshot, whose first document is the WampCluster. It
 // returns zero unless that document exists and has partitionPolicy Majority.
-func countIn(part []byte) scaling.Count {
+func clusterSizeIn(part []byte) scaling.Count {
 	const separator = "\n---\n"
 	_, documents, _ := bytes.Cut(part, []byte(separator))
 	first, _, _ := bytes.Cut(documents, []byte(separator))
@@ -157,7 +157,7 @@ func ordinal(s *scope, pod *corev1.Pod) (int, bool) {
 }
 
 func scalingPods(s *scope) (pods []scaling.Pod) {
-	serving := routersWith(s.view, func(r routerstate.Replica) bool { return heard(r) && r.State.Ready })
+	serving := routersWith(s.view, func(r routerstate.Replica) bool { return hasState(r) && r.State.Ready })
 	for i := range s.pods {
 		pod := &s.pods[i]
 		number, own := ordinal(s, pod)
@@ -169,17 +169,19 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 			Name:      pod.Name,
 			Number:    number,
 			Scheduled: pod.Spec.NodeName != "",
-			Runs:      routerRuns(pod) || heard(replica), // a router may report before its pod's status shows it running
+			Runs:      routerRuns(pod) || hasState(replica), // a router may report before its pod's status shows it running
 			Current:   s.memory.scale.informed[pod.UID],
 			Stopping:  !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
 			Lost:      lostrouters.Lost(pod) || isOverdue(pod, s.now),
 		}
 		// An unreachable router is assumed to serve while its pod is Ready, because the operator itself may be cut off.
 		p.Serves = !p.Stopping && isReady(pod)
-		if heard(replica) {
-			apart := func(other string) bool { return misses(s.view, pod.Name, other) || misses(s.view, other, pod.Name) }
+		if hasState(replica) {
+			apart := func(other string) bool {
+				return lacksMember(s.view, pod.Name, other) || lacksMember(s.view, other, pod.Name)
+			}
 			p.Serves = !p.Stopping && replica.State.Ready
-			p.Joined = (replica.State.Ready && isReady(pod) || replica.State.Minority) && !slices.ContainsFunc(serving, apart) && !mayServeUnheard(s)
+			p.Joined = (replica.State.Ready && isReady(pod) || replica.State.Minority) && !slices.ContainsFunc(serving, apart) && !operatorMayBeCutOff(s)
 		}
 		pods = append(pods, p)
 	}
@@ -218,7 +220,7 @@ func quorumWait(s *scope) (reason, why string) {
 	reason = ReasonRollingOut
 	var names []string
 	for _, p := range scalingPods(s) {
-		if !p.MayLackCount() {
+		if !p.MayHaveOldCount() {
 			continue
 		}
 		names = append(names, p.Name)
@@ -234,9 +236,9 @@ func quorumWait(s *scope) (reason, why string) {
 // the new cluster size. name is "" if the step waits for no particular router.
 func snapshotWait(name string, s *scope) (reason, why string) {
 	switch replica := s.view.Replicas[name]; {
-	case heard(replica) && replica.State.Documents.Error != "":
+	case hasState(replica) && replica.State.Documents.Error != "":
 		return ReasonSnapshotRefused, fmt.Sprintf("Router %s cannot load the snapshot with that number: %s", name, sentence(replica.State.Documents.Error))
-	case !heard(replica) && replica.Trouble != "" && slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool { return pod.Name == name && isReady(&pod) }):
+	case !hasState(replica) && replica.Trouble != "" && slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool { return pod.Name == name && isReady(&pod) }):
 		return ReasonRouterNotHeard, fmt.Sprintf(
 			"The operator cannot read the state of router %s (%s): allow it to connect to port %d of the router pods, or delete that pod.",
 			name, strings.TrimRight(replica.Trouble, "."), resource.PortAdmin)

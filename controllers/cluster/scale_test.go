@@ -23,13 +23,13 @@ func TestCountThatReturnsIsAnotherSnapshot(t *testing.T) {
 	published := contentWith(scaling.Count{Routers: 2})
 	seen := map[string]bool{string(published): true}
 	for _, routers := range []int32{1, 2, 1, 2, 0, 2} {
-		next := countIn(published).Then(routers)
+		next := clusterSizeIn(published).WithRouters(routers)
 		published = contentWith(next)
-		if seen[string(published)] || countIn(published) != next {
+		if seen[string(published)] || clusterSizeIn(published) != next {
 			t.Fatalf("the snapshot with %+v is an earlier one, or has another count:\n%s", next, published)
 		}
 		seen[string(published)] = true
-		again := contentWith(countIn(published).Then(routers))
+		again := contentWith(clusterSizeIn(published).WithRouters(routers))
 		if !bytes.Equal(again, published) {
 			t.Fatalf("the same count is another snapshot:\n%s", again)
 		}

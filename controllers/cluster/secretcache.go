@@ -41,7 +41,7 @@ type cachedSecret struct {
 	// stale is true if the values were restored from the published credentials at startup, or if the last read has failed.
 	stale bool
 	// forbidden measures how long reads of the Secret have failed with 403 while its last values were kept.
-	forbidden spell
+	forbidden conditionTimer
 }
 
 // restore fills the cache with the values that an earlier operator process has published. They are the fallback if the first
@@ -130,11 +130,11 @@ func (r *Reconciler) secretsOf(ctx context.Context, s *scope, compiled *snapshot
 	watched := maps.Clone(references)
 	listener := listenerSecretNames(s.cluster)
 	for _, name := range append(ownSecretNames(s.name), listener...) {
-		if _, too := watched[name]; !too {
+		if _, found := watched[name]; !found {
 			watched[name] = nil
 		}
 	}
-	s.memory.listener.follow(listener)
+	s.memory.listener.track(listener)
 	r.Secrets.Watch(s.name, watched) // watch before reading, so that no change is missed
 	read := map[types.NamespacedName]cachedSecret{}
 	defer func() { s.memory.secrets.update(references, read) }()
@@ -152,7 +152,7 @@ func (r *Reconciler) secretsOf(ctx context.Context, s *scope, compiled *snapshot
 		}
 		if cached.stale {
 			s.memory.dirty.Store(true)
-			s.requeueAfter(paceMax)
+			s.requeueAfter(throttleMax)
 		}
 		out[name] = cached.secret
 	}
@@ -205,7 +205,7 @@ func (r *Reconciler) readSecret(ctx context.Context, name types.NamespacedName, 
 	out.version = secret.ResourceVersion
 	out.secret.Values = make(map[string][]byte, len(keys))
 	for _, key := range keys {
-		if value, there := secret.Data[key]; there {
+		if value, found := secret.Data[key]; found {
 			out.secret.Values[key] = value
 		}
 	}

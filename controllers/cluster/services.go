@@ -35,7 +35,7 @@ func (r *Reconciler) replaceServices(ctx context.Context, s *scope) error {
 		if service.Annotations[resource.AnnotationFamilies] == "" || len(service.Spec.IPFamilies) == 0 || !metav1.IsControlledBy(service, s.cluster) {
 			continue
 		}
-		first, err := r.firstFamily(ctx, key.Namespace)
+		first, err := r.defaultIPFamily(ctx, key.Namespace)
 		if err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (r *Reconciler) replaceServices(ctx context.Context, s *scope) error {
 
 // defaultIPFamily finds the Kubernetes cluster's default IP family by creating a Service in a dry run. It returns "" if the
 // API server refuses the dry run.
-func (r *Reconciler) firstFamily(ctx context.Context, namespace string) (corev1.IPFamily, error) {
+func (r *Reconciler) defaultIPFamily(ctx context.Context, namespace string) (corev1.IPFamily, error) {
 	service := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{GenerateName: "wamp-operator-", Namespace: namespace},
 		Spec:       corev1.ServiceSpec{Ports: []corev1.ServicePort{{Port: 1}}},

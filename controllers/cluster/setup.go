@@ -41,37 +41,37 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 	if err != nil {
 		return err
 	}
-	r.constraints.api = api
+	r.scc.api = api
 	r.nodes = &placement.Nodes{Live: r.Live, Cache: mgr.GetCache()}
 	attached := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	return ctrl.NewControllerManagedBy(mgr).
 		Named("wampcluster").
 		WithOptions(options).
-		For(&v1alpha1.WampCluster{}, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, ordered, statusWritten))).
+		For(&v1alpha1.WampCluster{}, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, requestAnnotationChanged, statusWritten))).
 		Owns(&appsv1.StatefulSet{}).
 		Owns(&corev1.Service{}).
 		Owns(&corev1.ConfigMap{}).
 		Owns(&corev1.ServiceAccount{}).
 		Owns(&policyv1.PodDisruptionBudget{}).
 		Owns(&networkingv1.NetworkPolicy{}).
-		Watches(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(ofWinners)).
-		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(ofPod)).
-		Watches(&v1alpha1.WampRealm{}, handler.EnqueueRequestsFromMapFunc(r.ofRealm), attached).
-		Watches(&v1alpha1.WampProcedure{}, handler.EnqueueRequestsFromMapFunc(r.ofProcedure), attached).
-		WatchesRawSource(r.Services.Source(handler.EnqueueRequestsFromMapFunc(r.ofService), predicate.GenerationChangedPredicate{})).
-		WatchesMetadata(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(r.ofNamespace),
+		Watches(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(requestsForWinners)).
+		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(requestsForPod)).
+		Watches(&v1alpha1.WampRealm{}, handler.EnqueueRequestsFromMapFunc(r.requestsForRealm), attached).
+		Watches(&v1alpha1.WampProcedure{}, handler.EnqueueRequestsFromMapFunc(r.requestsForProcedure), attached).
+		WatchesRawSource(r.Services.Source(handler.EnqueueRequestsFromMapFunc(r.requestsForService), predicate.GenerationChangedPredicate{})).
+		WatchesMetadata(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(r.requestsForNamespace),
 			builder.WithPredicates(predicate.LabelChangedPredicate{})).
-		WatchesRawSource(r.routers()).
-		WatchesRawSource(r.secrets()).
-		WatchesRawSource(r.issuers()).
-		WatchesRawSource(r.owners()).
-		WatchesRawSource(r.nodes.Source(r.withSeveralRouters)).
+		WatchesRawSource(r.routerSource()).
+		WatchesRawSource(r.secretSource()).
+		WatchesRawSource(r.issuerSource()).
+		WatchesRawSource(r.ownershipSource()).
+		WatchesRawSource(r.nodes.Source(r.multiRouterClusters)).
 		Complete(r)
 }
 
 // requestAnnotationChanged accepts updates that change the annotation for rotating the gossip key or the annotation for
 // forcing an update.
-var ordered = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+var requestAnnotationChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	changed := func(name string) bool {
 		return e.ObjectOld.GetAnnotations()[name] != e.ObjectNew.GetAnnotations()[name]
 	}
@@ -85,7 +85,7 @@ var statusWritten = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	return !equality.Semantic.DeepEqual(before.Status, after.Status)
 }}
 
-func ofPod(_ context.Context, pod client.Object) []ctrl.Request {
+func requestsForPod(_ context.Context, pod client.Object) []ctrl.Request {
 	name := pod.GetLabels()[resource.LabelCluster]
 	if name == "" {
 		return nil
@@ -93,29 +93,29 @@ func ofPod(_ context.Context, pod client.Object) []ctrl.Request {
 	return []ctrl.Request{{NamespacedName: types.NamespacedName{Namespace: pod.GetNamespace(), Name: name}}}
 }
 
-func (r *Reconciler) ofRealm(_ context.Context, o client.Object) []ctrl.Request {
-	return r.attachedTo(o.(*v1alpha1.WampRealm).Spec.ClusterRef.Key(o.GetNamespace()))
+func (r *Reconciler) requestsForRealm(_ context.Context, o client.Object) []ctrl.Request {
+	return r.requestRecompile(o.(*v1alpha1.WampRealm).Spec.ClusterRef.Key(o.GetNamespace()))
 }
 
-func (r *Reconciler) ofProcedure(_ context.Context, o client.Object) []ctrl.Request {
-	return r.attachedTo(o.(*v1alpha1.WampProcedure).Spec.ClusterRef.Key(o.GetNamespace()))
+func (r *Reconciler) requestsForProcedure(_ context.Context, o client.Object) []ctrl.Request {
+	return r.requestRecompile(o.(*v1alpha1.WampProcedure).Spec.ClusterRef.Key(o.GetNamespace()))
 }
 
-func (r *Reconciler) ofService(_ context.Context, o client.Object) []ctrl.Request {
-	return r.attachedTo(o.(*v1alpha1.WampService).Spec.ClusterRef.Key(o.GetNamespace()))
+func (r *Reconciler) requestsForService(_ context.Context, o client.Object) []ctrl.Request {
+	return r.requestRecompile(o.(*v1alpha1.WampService).Spec.ClusterRef.Key(o.GetNamespace()))
 }
 
-func (r *Reconciler) attachedTo(cluster types.NamespacedName) []ctrl.Request {
+func (r *Reconciler) requestRecompile(cluster types.NamespacedName) []ctrl.Request {
 	if watched := r.Namespaces.Watched; len(watched) > 0 && !slices.Contains(watched, cluster.Namespace) {
 		return nil // the cache fails for an unwatched namespace, so the reconcile would be retried forever
 	}
-	r.memories.mark(cluster)
+	r.memoryStore.markDirty(cluster)
 	return []ctrl.Request{{NamespacedName: cluster}}
 }
 
 // requestsForNamespace returns the WampClusters to reconcile when a namespace's labels change: all that select namespaces by
 // label, and all in that namespace, because its labels may enroll their pods in a service mesh.
-func (r *Reconciler) ofNamespace(ctx context.Context, namespace client.Object) (out []ctrl.Request) {
+func (r *Reconciler) requestsForNamespace(ctx context.Context, namespace client.Object) (out []ctrl.Request) {
 	var clusters v1alpha1.WampClusterList
 	if err := r.Client.List(ctx, &clusters); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "listing WampClusters")
@@ -124,7 +124,7 @@ func (r *Reconciler) ofNamespace(ctx context.Context, namespace client.Object) (
 	for i := range clusters.Items {
 		cluster := &clusters.Items[i]
 		if cluster.Spec.AllowedNamespaces.From == v1alpha1.NamespacesFromSelector || cluster.Namespace == namespace.GetName() {
-			out = append(out, r.attachedTo(client.ObjectKeyFromObject(cluster))...)
+			out = append(out, r.requestRecompile(client.ObjectKeyFromObject(cluster))...)
 		}
 	}
 	return out
@@ -132,10 +132,10 @@ func (r *Reconciler) ofNamespace(ctx context.Context, namespace client.Object) (
 
 // secretSource returns an event source that enqueues a WampCluster when a Secret changes that its realms, its listener or
 // its pods use.
-func (r *Reconciler) secrets() source.Source {
+func (r *Reconciler) secretSource() source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Secrets.Subscribe(func(cluster types.NamespacedName, change secrets.Change) {
-			if r.memories.secretChanged(cluster, change, r.Now()) {
+			if r.memoryStore.secretChanged(cluster, change, r.Now()) {
 				queue.Add(ctrl.Request{NamespacedName: cluster})
 			}
 		})
@@ -145,7 +145,7 @@ func (r *Reconciler) secrets() source.Source {
 
 // ownershipSource returns an event source for namespaces that pass to or from another operator. It enqueues the WampClusters
 // in such a namespace, and all WampClusters that accept objects from other namespaces.
-func (r *Reconciler) owners() source.Source {
+func (r *Reconciler) ownershipSource() source.Source {
 	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Namespaces.Subscribe(func(namespace string) {
 			var clusters v1alpha1.WampClusterList
@@ -158,7 +158,7 @@ func (r *Reconciler) owners() source.Source {
 				if c.Namespace != namespace && c.Spec.AllowedNamespaces.From == v1alpha1.NamespacesFromSame {
 					continue
 				}
-				for _, request := range r.attachedTo(client.ObjectKeyFromObject(c)) {
+				for _, request := range r.requestRecompile(client.ObjectKeyFromObject(c)) {
 					queue.Add(request)
 				}
 			}
@@ -168,11 +168,11 @@ func (r *Reconciler) owners() source.Source {
 }
 
 // settleDelay is a short delay before a reconcile. It batches changes of several routers, and lets the cache catch up.
-const settle = 50 * time.Millisecond
+const settleDelay = 50 * time.Millisecond
 
 // routerSource returns an event source that enqueues a WampCluster when one of its routers reports a change of its own
 // state, such as its readiness, its members or its snapshot.
-func (r *Reconciler) routers() source.Source {
+func (r *Reconciler) routerSource() source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Watcher.Subscribe(func(change routerstate.Change) {
 			request := ctrl.Request{NamespacedName: change.Cluster}
@@ -180,7 +180,7 @@ func (r *Reconciler) routers() source.Source {
 			case change.All || len(change.Hashes) > 0:
 				queue.Add(request)
 			case change.Replicas:
-				queue.AddAfter(request, settle)
+				queue.AddAfter(request, settleDelay)
 			}
 		})
 		return nil

@@ -3,16 +3,16 @@ package cluster
 import "time"
 
 // conditionTimer measures, across reconciles, how long a condition has been true without interruption.
-type spell struct {
+type conditionTimer struct {
 	// since is when the condition became true. It is zero while the condition is false.
 	since time.Time
 }
 
-func (p *spell) reset() { p.since = time.Time{} }
+func (p *conditionTimer) reset() { p.since = time.Time{} }
 
 // hasLasted updates the timer p with holds, the current value of its condition. It reports whether the condition has been
 // true for at least d. If it has been true for less, hasLasted schedules a reconcile for when d is reached.
-func (s *scope) hasLasted(p *spell, holds bool, d time.Duration) bool {
+func (s *scope) hasLasted(p *conditionTimer, holds bool, d time.Duration) bool {
 	if !holds {
 		p.reset()
 		return false

@@ -14,14 +14,14 @@ import (
 // router, that router may be frozen or on a lost node: it has stopped reporting, so its last list is outdated.
 
 const (
-	openPorts = "allow the router pods to connect to each other on ports 7946 (TCP and UDP) and 7947."
+	openPortsAdvice = "allow the router pods to connect to each other on ports 7946 (TCP and UDP) and 7947."
 	// refusedInMinority is the part of a status message that lists the restrictions on routers without a majority.
 	refusedInMinority = "Routers in a minority get no new clients, and refuse registrations, roundrobin calls and calls of exclusive services and procedures."
 )
 
 // lacksMember reports whether the member list of the router name lacks the router other. Both must have reported their
 // state.
-func misses(view routerstate.View, name, other string) bool {
+func lacksMember(view routerstate.View, name, other string) bool {
 	return !slices.Contains(view.Replicas[name].State.Members, other)
 }
 
@@ -37,9 +37,9 @@ func disconnection(view routerstate.View) string {
 	for _, name := range names {
 		for _, other := range names {
 			switch {
-			case !misses(view, name, other):
-			case misses(view, other, name):
-				return fmt.Sprintf("%s is not connected to %s: %s", name, other, openPorts)
+			case !lacksMember(view, name, other):
+			case lacksMember(view, other, name):
+				return fmt.Sprintf("%s is not connected to %s: %s", name, other, openPortsAdvice)
 			default:
 				return fmt.Sprintf("%[1]s is not connected to %[2]s, which may be stalled or down: check the node, the CPU and the log of %[2]s.", name, other)
 			}
@@ -66,10 +66,10 @@ func disagreement(view routerstate.View) string {
 // isSplit reports whether two routers both report to the operator, and each lacks the other in its member list. That is also
 // briefly true of new routers.
 func isSplit(view routerstate.View) bool {
-	names := routersWith(view, heard)
+	names := routersWith(view, hasState)
 	for i, name := range names {
 		for _, other := range names[:i] {
-			if misses(view, name, other) && misses(view, other, name) {
+			if lacksMember(view, name, other) && lacksMember(view, other, name) {
 				return true
 			}
 		}
@@ -89,20 +89,20 @@ func isCutOff(view routerstate.View, name string) bool {
 	if replica.Connected || replica.Trouble == "" || strings.Contains(replica.Trouble, "refused") {
 		return false
 	}
-	reporting := routersWith(view, heard)
-	hasContact := func(other string) bool { return !isInMinority(view.Replicas[other]) || !misses(view, other, name) }
+	reporting := routersWith(view, hasState)
+	hasContact := func(other string) bool { return !isInMinority(view.Replicas[other]) || !lacksMember(view, other, name) }
 	return len(reporting) > 0 && !slices.ContainsFunc(reporting, hasContact)
 }
 
 // minorityMessage returns a status message that names the routers that cannot reach the majority, with the cause and the
 // remedy. It returns "" if there are none.
-func (o observation) minority() string {
+func (o observation) minorityMessage() string {
 	var names, absent []string
 	for _, p := range o.pods {
 		switch replica := o.view.Replicas[p.name]; {
 		case isInMinority(replica):
 			names = append(names, p.name)
-		case !heard(replica):
+		case !hasState(replica):
 			absent = append(absent, p.name)
 		}
 	}
@@ -114,11 +114,11 @@ func (o observation) minority() string {
 	case o.lost != nil:
 		cause = o.lost.Message
 	case o.split:
-		cause = "The routers run, but do not reach each other: " + openPorts
+		cause = "The routers run, but do not reach each other: " + openPortsAdvice
 	case len(absent) > 0:
 		cause = fmt.Sprintf("No report from %s: if this persists, see kubectl get pods -o wide, and check their nodes.", strings.Join(absent, ", "))
 	case int32(len(o.pods)) < o.desired:
-		cause = podsMissing(len(o.pods), int(o.desired), o.cluster, o.refusal)
+		cause = podsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)
 	default:
 		cause = "If this persists, check the nodes and the logs of the other routers."
 	}

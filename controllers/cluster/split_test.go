@@ -79,7 +79,7 @@ func TestBriefDifferenceIsNotReported(t *testing.T) {
 		{gracePeriod, "differ", "differ"},
 	} {
 		s.now = s.now.Add(step.after)
-		got := s.patiently(step.seen)
+		got := s.afterGracePeriod(step.seen)
 		if got != step.want {
 			t.Fatalf("%+v: reported %q", step, got)
 		}

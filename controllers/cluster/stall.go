@@ -18,48 +18,48 @@ import (
 const stallTimeout = 5 * time.Minute
 
 // blocker is a cause that blocks a rollout or keeps a router pod from starting, and may need a user's action.
-type hold struct {
+type blocker struct {
 	reason, message string
 	// timeout is how long the blocker may last before the WampCluster becomes Stalled.
-	patience time.Duration
+	timeout time.Duration
 	// stalled is true once the blocker has lasted for timeout.
 	stalled bool
 }
 
 // findBlocker returns the cause that blocks the rollout or keeps a router pod from starting, or nil. outdated is the number
 // of pods that remain to be replaced.
-func holdOf(s *scope, outdated int, lost *conditions.State) *hold {
+func findBlocker(s *scope, outdated int, lost *conditions.State) *blocker {
 	d := s.decision
 	updating := outdated > 0 && d.action == actionWait
 	switch {
 	case s.cluster.Spec.Paused:
 		return nil
-	case updating && d.lasting && d.reason == reasonNoRoom:
+	case updating && d.needsUser && d.reason == reasonNoRoom:
 		// Wait for a second capacity check to confirm the first, because a ResourceQuota's usage lags behind the pods.
-		return &hold{reason: d.reason, message: d.message, patience: roomWait + time.Second}
-	case updating && d.lasting:
-		return &hold{reason: d.reason, message: d.message}
+		return &blocker{reason: d.reason, message: d.message, timeout: capacityCheckInterval + time.Second}
+	case updating && d.needsUser:
+		return &blocker{reason: d.reason, message: d.message}
 	case updating && lost != nil:
-		return &hold{reason: lost.Reason, message: "The update waits for a lost router. " + lost.Message, patience: stallTimeout}
-	case updating && !d.ordinary() && d.reason != reasonImageTrial && d.reason != ReasonReplacingKey:
-		return &hold{reason: d.reason, message: d.message, patience: stallTimeout}
+		return &blocker{reason: lost.Reason, message: "The update waits for a lost router. " + lost.Message, timeout: stallTimeout}
+	case updating && !d.isRoutine() && d.reason != reasonImageTrial && d.reason != ReasonReplacingKey:
+		return &blocker{reason: d.reason, message: d.message, timeout: stallTimeout}
 	case s.memory.rejected != nil:
-		return &hold{reason: ReasonRouterBroken, message: s.memory.rejected.message(), patience: stallTimeout}
+		return &blocker{reason: ReasonRouterBroken, message: s.memory.rejected.message(), timeout: stallTimeout}
 	}
 	for i := range s.pods {
 		pod := &s.pods[i]
 		switch {
 		case pod.DeletionTimestamp != nil:
 			if updating && s.now.After(pod.DeletionTimestamp.Time) {
-				return &hold{reason: ReasonRouterStopping, patience: stallTimeout, message: fmt.Sprintf(
+				return &blocker{reason: ReasonRouterStopping, timeout: stallTimeout, message: fmt.Sprintf(
 					"The update waits for pod %s, which has outlived its grace period: check its finalizers and its node.", pod.Name)}
 			}
 		case isUnschedulable(pod):
-			text, _ := trouble(pod)
-			return &hold{reason: ReasonRouterBroken, patience: stallTimeout, message: fmt.Sprintf(
+			text, _ := podProblem(pod)
+			return &blocker{reason: ReasonRouterBroken, timeout: stallTimeout, message: fmt.Sprintf(
 				"Pod %s %s Add a node, or correct spec.pod.", pod.Name, text)}
 		case updating && d.reason == ReasonRouterStarting && d.pod == pod.Name:
-			return &hold{reason: ReasonRouterStarting, patience: stallTimeout, message: fmt.Sprintf(
+			return &blocker{reason: ReasonRouterStarting, timeout: stallTimeout, message: fmt.Sprintf(
 				"The update waits for pod %s, which is not ready: see kubectl describe pod and its log.", pod.Name)}
 		}
 	}
@@ -77,28 +77,28 @@ func isUnschedulable(pod *corev1.Pod) bool {
 
 // trackBlocker measures how long the blocker h has lasted, sets h.stalled, and returns h, which may be nil. The timer
 // restarts when the reason, the affected pod or the WampCluster's generation changes.
-func (s *scope) timeHold(h *hold) *hold {
+func (s *scope) trackBlocker(h *blocker) *blocker {
 	m := &s.memory.rollout
 	if h == nil {
-		m.held.reset()
+		m.blocked.reset()
 		return nil
 	}
-	subject := fmt.Sprint(h.reason, " ", s.decision.pod, " ", h.patience, " ", s.cluster.Generation)
-	if subject != m.heldBy {
-		m.heldBy = subject
-		m.held.reset()
+	subject := fmt.Sprint(h.reason, " ", s.decision.pod, " ", h.timeout, " ", s.cluster.Generation)
+	if subject != m.blockedBy {
+		m.blockedBy = subject
+		m.blocked.reset()
 	}
 	// If the stored status is already Stalled for this reason, a restarted operator does not wait again.
 	stored := meta.FindStatusCondition(s.cluster.Status.Conditions, v1alpha1.ConditionStalled)
 	known := stored != nil && stored.Reason == h.reason && stored.ObservedGeneration == s.cluster.Generation
-	h.stalled = s.hasLasted(&m.held, true, h.patience) || known
+	h.stalled = s.hasLasted(&m.blocked, true, h.timeout) || known
 	return h
 }
 
 // isForced reports whether the WampCluster's force-update annotation names the StatefulSet's current update revision.
 func isForced(s *scope, set *appsv1.StatefulSet) bool {
-	ordered := s.cluster.Annotations[v1alpha1.AnnotationForceUpdate]
-	return ordered != "" && ordered == set.Status.UpdateRevision
+	revision := s.cluster.Annotations[v1alpha1.AnnotationForceUpdate]
+	return revision != "" && revision == set.Status.UpdateRevision
 }
 
 // forceAdvice returns a sentence for the status, with the kubectl command that forces the current rollout to continue.

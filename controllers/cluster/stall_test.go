@@ -23,7 +23,7 @@ func TestWhenAHoldStalls(t *testing.T) {
 	const never = time.Duration(-1)
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	wait := func(reason string, lasting bool) decision {
-		return decision{action: actionWait, reason: reason, lasting: lasting}
+		return decision{action: actionWait, reason: reason, needsUser: lasting}
 	}
 	terminating := corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.NewTime(start.Add(-time.Second)))}}
 	draining := corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.NewTime(start.Add(2 * time.Hour)))}}
@@ -34,7 +34,7 @@ func TestWhenAHoldStalls(t *testing.T) {
 		after    time.Duration
 		reason   string
 	}{
-		"a quota":                 {decision: wait(reasonNoRoom, true), after: roomWait + time.Second, reason: "NoRoom"},
+		"a quota":                 {decision: wait(reasonNoRoom, true), after: capacityCheckInterval + time.Second, reason: "NoRoom"},
 		"a waiting pod":           {decision: wait(reasonNoRoom, false), after: stallTimeout, reason: "NoRoom"},
 		"two budgets":             {decision: wait(ReasonDisruptionBudget, true), reason: "DisruptionBudget"},
 		"a budget without room":   {decision: wait(ReasonDisruptionBudget, false), after: stallTimeout, reason: "DisruptionBudget"},
@@ -52,7 +52,7 @@ func TestWhenAHoldStalls(t *testing.T) {
 		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &memory{}, decision: test.decision, pods: test.pods}
 		at := func(passed time.Duration) conditions.State {
 			s.now = start.Add(passed)
-			return stalled(observation{hold: s.timeHold(holdOf(s, 1, test.lost))})
+			return stalled(observation{blocker: s.trackBlocker(findBlocker(s, 1, test.lost))})
 		}
 		first := at(0)
 		if test.after == never {
@@ -101,7 +101,7 @@ func TestTrialState(t *testing.T) {
 		"no registry":          {pods: router(waiting("RegistryUnavailable", 0)), early: trial.Failed, lately: trial.Failed},
 		"a damaged image":      {pods: router(waiting("ImageInspectError", 0)), early: trial.Failed, lately: trial.Failed},
 		"a first crash":        {pods: router(waiting("CrashLoopBackOff", 1)), early: trial.Running, lately: trial.Failed},
-		"repeated crashes":     {pods: router(waiting("CrashLoopBackOff", crashes)), early: trial.Failed, lately: trial.Failed},
+		"repeated crashes":     {pods: router(waiting("CrashLoopBackOff", crashLoopRestarts)), early: trial.Failed, lately: trial.Failed},
 		"never ready":          {pods: router(running), early: trial.Running, lately: trial.Failed},
 	} {
 		cluster := &v1alpha1.WampCluster{}
@@ -120,8 +120,8 @@ func TestRestartAfterALongRunIsNoCrashLoop(t *testing.T) {
 		ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{StartedAt: metav1.NewTime(start), FinishedAt: metav1.NewTime(end)}}
 		for _, router := range []corev1.ContainerStatus{{State: ended}, {LastTerminationState: ended, Started: new(false)}} {
 			router.Name = resource.ContainerName
-			router.RestartCount = crashes
-			text, stuck := trouble(&corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{router}}})
+			router.RestartCount = crashLoopRestarts
+			text, stuck := podProblem(&corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{router}}})
 			if stuck != want || (text != "") != want {
 				t.Errorf("after a run from %s: stuck is %v, with the text %q", start, stuck, text)
 			}

@@ -53,7 +53,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 			out.ProgrammedReplicas++
 		}
 	}
-	if o.last != nil {
+	if o.previous != nil {
 		out.ProgrammedReplicas = cluster.Status.ProgrammedReplicas
 	}
 	out.Conditions = conditions.Merge(cluster.Status.Conditions, cluster.Generation, s.now,
@@ -72,7 +72,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 // routerVersions returns the distinct versions of the routers as a comma-separated list. It returns stored, the value in the
 // current status, while a ready router has not sent its first report.
 func routerVersions(o observation, stored string) string {
-	if o.listening() {
+	if o.awaitsFirstReport() {
 		return stored
 	}
 	var reported []string
@@ -88,7 +88,7 @@ func routerVersions(o observation, stored string) string {
 // emitEvents emits the Kubernetes events that this reconcile has queued in s.events.
 func (r *Reconciler) emitEvents(s *scope) {
 	for _, d := range s.events {
-		conditions.Emit(r.Events, s.cluster, d.about, d.Event)
+		conditions.Emit(r.Events, s.cluster, d.related, d.Event)
 	}
 }
 
@@ -112,7 +112,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 	err := oldcrd.ApplyStatus(ctx, r.Client, desired)
 	switch {
 	case apierror.Classify(err) == apierror.Conflict:
-		s.requeueAfter(settle) // the cache is a moment behind
+		s.requeueAfter(settleDelay) // the cache is a moment behind
 		return nil
 	case apierrors.IsNotFound(err):
 		return nil
@@ -133,7 +133,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 // and needs attention. It skips a gossip key rotation and the causes of Stalled, which have their own events.
 func waitingEvent(before, after []metav1.Condition) (conditions.Event, bool) {
 	was, is := meta.FindStatusCondition(before, v1alpha1.ConditionProgressing), meta.FindStatusCondition(after, v1alpha1.ConditionProgressing)
-	if is == nil || (decision{reason: is.Reason}).ordinary() || is.Reason == ReasonReplacingKey || toldByStalled(is.Reason) || was != nil && was.Reason == is.Reason {
+	if is == nil || (decision{reason: is.Reason}).isRoutine() || is.Reason == ReasonReplacingKey || reportedByStalled(is.Reason) || was != nil && was.Reason == is.Reason {
 		return conditions.Event{}, false
 	}
 	kind := corev1.EventTypeNormal
@@ -143,7 +143,7 @@ func waitingEvent(before, after []metav1.Condition) (conditions.Event, bool) {
 	return conditions.Event{Type: kind, Reason: is.Reason, Action: "Wait", Note: is.Message}, true
 }
 
-func toldByStalled(reason string) bool {
+func reportedByStalled(reason string) bool {
 	return reason == ReasonCertificateMissing || reason == ReasonCertificateInvalid || reason == reasonImageTrialFailed
 }
 
@@ -151,21 +151,21 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	o := observation{
 		cluster: s.name.Name,
 		desired: resource.Replicas(s.cluster),
-		pods:    podStates(s.pods, s.memory.began),
+		pods:    podStates(s.pods, s.memory.firstReconcile),
 		view:    s.view,
 		problem: s.problem,
 
-		uncertified: s.certificate,
-		files:       s.files,
-		refusal:     s.refusal,
-		rejected:    s.memory.rejected,
+		pendingCertificate: s.pendingCertificate,
+		listenerProblem:    s.listenerProblem,
+		createError:        s.createError,
+		rejected:           s.memory.rejected,
 
 		rotation:    s.rotation,
 		keyMismatch: s.keyMismatch,
 
-		lost:            lostRouters(s),
-		mayServeUnheard: mayServeUnheard(s),
-		paused:          s.cluster.Spec.Paused,
+		lost:                lostRouters(s),
+		operatorMayBeCutOff: operatorMayBeCutOff(s),
+		paused:              s.cluster.Spec.Paused,
 	}
 	awaitPodReferences(s, o.pods)
 	for i := range o.pods {
@@ -177,20 +177,20 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	}
 	if set, err := r.statefulSet(ctx, s); err == nil && set != nil {
 		o.unobserved = unobserved(set) || s.isStale(set)
-		o.updated, o.outdated = byTemplate(s, set)
+		o.updated, o.outdated = countByTemplate(s, set)
 	}
 	o.decision = s.decision
-	o.hold = s.timeHold(holdOf(s, o.outdated, o.lost))
+	o.blocker = s.trackBlocker(findBlocker(s, o.outdated, o.lost))
 	o.memoryShortage = memoryShortage(s)
 	o.scaling = scalingWait(s)
 	o.refusedObjects = refusedObjects(s)
-	o.disagreement = s.patiently(s.disagreement())
-	o.waitsLong = s.waitsLong()
-	o.split = s.hasLasted(&s.memory.split, isSplit(s.view), lookupPatience)
-	if o.listening() && s.cluster.Status.SnapshotHash == o.hash && s.cluster.Status.ObservedGeneration == s.cluster.Generation {
-		o.last = map[string]conditions.State{}
+	o.disagreement = s.afterGracePeriod(s.disagreement())
+	o.joinOverdue = s.joinOverdue()
+	o.split = s.hasLasted(&s.memory.split, isSplit(s.view), lookupTimeout)
+	if o.awaitsFirstReport() && s.cluster.Status.SnapshotHash == o.hash && s.cluster.Status.ObservedGeneration == s.cluster.Generation {
+		o.previous = map[string]conditions.State{}
 		for _, c := range s.cluster.Status.Conditions {
-			o.last[c.Type] = conditions.State{Status: c.Status, Reason: c.Reason, Message: c.Message}
+			o.previous[c.Type] = conditions.State{Status: c.Status, Reason: c.Reason, Message: c.Message}
 		}
 	}
 	return o
@@ -214,7 +214,7 @@ func awaitPodReferences(s *scope, states []podState) {
 }
 
 // countByTemplate counts the pods with the latest template and the pods with an older one. It skips terminating pods.
-func byTemplate(s *scope, set *appsv1.StatefulSet) (updated int32, outdated int) {
+func countByTemplate(s *scope, set *appsv1.StatefulSet) (updated int32, outdated int) {
 	for i := range s.pods {
 		switch pod := &s.pods[i]; {
 		case !pod.DeletionTimestamp.IsZero():
@@ -228,7 +228,7 @@ func byTemplate(s *scope, set *appsv1.StatefulSet) (updated int32, outdated int)
 }
 
 // afterGracePeriod returns the message disagreement once the routers have disagreed for gracePeriod, and "" until then.
-func (s *scope) patiently(disagreement string) string {
+func (s *scope) afterGracePeriod(disagreement string) string {
 	if !s.hasLasted(&s.memory.disagreeing, disagreement != "", gracePeriod) {
 		return ""
 	}

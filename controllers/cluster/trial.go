@@ -42,7 +42,7 @@ const (
 type trials struct {
 	// startMu is held from the decision to try out the image until the first router has been stopped, so that two
 	// WampClusters cannot start a trial at once.
-	turn sync.Mutex
+	startMu sync.Mutex
 
 	mu sync.Mutex
 	// begun maps a WampCluster's UID to the time at which this process started an image trial in it. The cache may not yet
@@ -67,7 +67,7 @@ func (t *trials) forget(cluster types.UID) {
 
 // imageRecord returns which images have worked in a WampCluster, and whether it is trying out the default image. An
 // unsuccessful trial stays in the record until the default image changes.
-func (r *Reconciler) recordOf(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet) trial.Record {
+func (r *Reconciler) imageRecord(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet) trial.Record {
 	r.trials.mu.Lock()
 	defer r.trials.mu.Unlock()
 	record := trial.Parse(set.Annotations)
@@ -88,9 +88,9 @@ func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) {
 		return err
 	}
-	record := r.recordOf(s.cluster, set)
+	record := r.imageRecord(s.cluster, set)
 	serves := func(pod corev1.Pod) bool { return isUpdated(set, &pod) && isReady(&pod) }
-	image := appliedTo(set).Image
+	image := appliedTraits(set).Image
 	// If the stored template has a different image than the operator applied, an admission webhook or a manual edit has
 	// changed it. Routers with a manually set image do not prove that the default image works.
 	mayBeEdited := image == r.Image && image != traitsOf(set).Image && set.Generation != s.memory.appliedGeneration
@@ -118,7 +118,7 @@ func isUpdated(set *appsv1.StatefulSet, pod *corev1.Pod) bool {
 // isUntried reports whether the WampCluster uses the default image, and no router of any WampCluster has become ready with
 // that image yet.
 func (r *Reconciler) isUntried(ctx context.Context, s *scope, set *appsv1.StatefulSet) (bool, error) {
-	if s.cluster.Spec.Image != "" || appliedTo(set).Image != r.Image {
+	if s.cluster.Spec.Image != "" || appliedTraits(set).Image != r.Image {
 		return false, nil
 	}
 	var sets appsv1.StatefulSetList
@@ -141,7 +141,7 @@ func (r *Reconciler) awaitedTrial(ctx context.Context, s *scope) (*trial.Cluster
 	// If no other WampCluster starts the trial within stallTimeout, stop waiting. The candidates are then blocked by
 	// something that their status does not show.
 	idle := trial.Awaited(others, false) == nil
-	overdue := s.hasLasted(&s.memory.rollout.yielding, idle, stallTimeout)
+	overdue := s.hasLasted(&s.memory.rollout.trialIdle, idle, stallTimeout)
 	return trial.Awaited(others, !canSpareRouter(s.cluster) && !overdue), nil
 }
 
@@ -180,7 +180,7 @@ func (r *Reconciler) trialOf(ctx context.Context, cluster *v1alpha1.WampCluster,
 	if err != nil {
 		return result, client.IgnoreNotFound(err)
 	}
-	record := r.recordOf(cluster, set)
+	record := r.imageRecord(cluster, set)
 	if record.Trying == "" {
 		result.Candidate = cluster.Spec.Image == "" && canSpareRouter(cluster) && isFreeToUpdate(cluster)
 		return result, nil
@@ -201,24 +201,24 @@ func (r *Reconciler) trialOf(ctx context.Context, cluster *v1alpha1.WampCluster,
 
 // trialState returns the state of an image trial that has been running for elapsed. For a failed trial it also returns a
 // description of the failure.
-func trialState(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet, pods []corev1.Pod, lasted time.Duration) (trial.State, string) {
+func trialState(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet, pods []corev1.Pod, elapsed time.Duration) (trial.State, string) {
 	stopping := time.Duration(ptr.Deref(set.Spec.Template.Spec.TerminationGracePeriodSeconds, 0)) * time.Second
-	overdue := lasted > stopping+stallTimeout
+	overdue := elapsed > stopping+stallTimeout
 	blocked := reasonOf(cluster, v1alpha1.ConditionStalled) == ReasonPodRefused || reasonOf(cluster, v1alpha1.ConditionProgressing) == ReasonRouterLost
 	for i := range pods {
 		pod := &pods[i]
 		if isOutdated(set, pod) || pod.DeletionTimestamp != nil {
 			continue
 		}
-		text, stuck := trouble(pod)
+		text, stuck := podProblem(pod)
 		switch {
 		case isReady(pod):
 			// The image works, and recordImages is about to record that.
-		case hasReachedImage(pod) && stuck:
+		case dependsOnlyOnImage(pod) && stuck:
 			return trial.Failed, "pod " + pod.Name + ": " + text
-		case hasReachedImage(pod) && overdue && !blocked:
+		case dependsOnlyOnImage(pod) && overdue && !blocked:
 			return trial.Failed, "pod " + pod.Name + " does not become ready: see its log."
-		case !hasReachedImage(pod) && text != "":
+		case !dependsOnlyOnImage(pod) && text != "":
 			blocked = true
 		}
 	}
@@ -230,12 +230,12 @@ func trialState(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet, pods []c
 
 // dependsOnlyOnImage reports whether a failure of the pod can be blamed on the router's image. That is so if the pull has
 // failed, or if the router container has run and no other container has a problem.
-func hasReachedImage(pod *corev1.Pod) bool {
-	other, _ := besides(pod)
+func dependsOnlyOnImage(pod *corev1.Pod) bool {
+	other, _ := sidecarProblem(pod)
 	return slices.ContainsFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
 		waiting := c.State.Waiting
 		ran := waiting == nil || c.RestartCount > 0 || waiting.Reason == "CrashLoopBackOff"
-		return c.Name == resource.ContainerName && (ran && other == "" || waiting != nil && slices.Contains(imageMissing, waiting.Reason))
+		return c.Name == resource.ContainerName && (ran && other == "" || waiting != nil && slices.Contains(imagePullReasons, waiting.Reason))
 	})
 }
 

@@ -74,7 +74,7 @@ func behindKeys(keys []string, replica routerstate.Replica) bool {
 // annotation makes the kubelet refresh a pod's volumes at once.
 func (r *Reconciler) refreshVolumes(ctx context.Context, s *scope) error {
 	keys := v1alpha1.KeyFingerprints(s.memory.gossip.state.keys)
-	secrets, changed := s.memory.listener.state()
+	secrets, changed := s.memory.listener.lastChange()
 	after := make(map[types.UID]volumeRefreshes, len(s.pods))
 	for i := range s.pods {
 		pod := &s.pods[i]
@@ -100,8 +100,8 @@ func (r *Reconciler) refreshVolumes(ctx context.Context, s *scope) error {
 		// maxRefreshes times.
 		refresh(&next.listener, resource.AnnotationListener, secrets, secrets != "" && pod.CreationTimestamp.Time.Before(changed))
 		// Only routers that still wait for their peers need a current peers.yaml.
-		told := s.memory.founding.told
-		refresh(&next.peers, resource.AnnotationPeers, told, told != "" && heard(replica) && replica.State.Waiting != "")
+		peersVersion := s.memory.bootstrap.peersVersion
+		refresh(&next.peers, resource.AnnotationPeers, peersVersion, peersVersion != "" && hasState(replica) && replica.State.Waiting != "")
 		if len(annotations) > 0 {
 			if err := r.annotate(ctx, pod, annotations); err != nil {
 				return err

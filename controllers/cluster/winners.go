@@ -167,7 +167,7 @@ func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
 // Otherwise a new WampCluster of the same name would look as if it were restored from a backup. The ConfigMap remains if the
 // operator misses the deletion.
 func (r *Reconciler) releaseWinners(ctx context.Context, cluster types.NamespacedName) {
-	uid, known := r.memories.uidOf(cluster)
+	uid, known := r.memoryStore.uidOf(cluster)
 	current := &corev1.ConfigMap{}
 	if !known || r.Client.Get(ctx, winnersName(cluster), current) != nil || !hasLabelsOf(current, cluster.Name) {
 		return
@@ -185,9 +185,9 @@ func winnersName(cluster types.NamespacedName) types.NamespacedName {
 }
 
 // requestsForWinners maps a winners ConfigMap to its WampCluster by label, because the ConfigMap has no owner reference.
-func ofWinners(ctx context.Context, configMap client.Object) []ctrl.Request {
+func requestsForWinners(ctx context.Context, configMap client.Object) []ctrl.Request {
 	if configMap.GetName() != winners.ConfigMapName(configMap.GetLabels()[resource.LabelCluster]) {
 		return nil
 	}
-	return ofPod(ctx, configMap)
+	return requestsForPod(ctx, configMap)
 }

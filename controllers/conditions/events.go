@@ -33,7 +33,7 @@ type Event struct {
 
 // eventConditions lists the condition types whose transitions cause events, each with the event's action. Events are emitted
 // in this order.
-var told = []struct{ kind, action string }{
+var eventConditions = []struct{ kind, action string }{
 	{v1alpha1.ConditionReady, "Observe"},
 	{v1alpha1.ConditionStalled, "Stall"},
 	{v1alpha1.ConditionAccepted, "Accept"},
@@ -55,12 +55,12 @@ var told = []struct{ kind, action string }{
 //   - A change to Unknown causes an event only for Ready.
 func Events(before, after []metav1.Condition) (out []Event) {
 	readyNow := false
-	for _, t := range told {
+	for _, t := range eventConditions {
 		now := meta.FindStatusCondition(after, t.kind)
 		if now == nil {
 			continue
 		}
-		was, is := quality(before, t.kind), quality(after, t.kind)
+		was, is := healthOf(before, t.kind), healthOf(after, t.kind)
 		ready := t.kind == v1alpha1.ConditionReady
 		event := Event{Reason: now.Reason, Action: t.action, Note: now.Message}
 		switch {
@@ -75,7 +75,7 @@ func Events(before, after []metav1.Condition) (out []Event) {
 			}
 		case is == bad:
 			event.Type = severity(now.Reason)
-			if was == absent && !standsStill(t.kind) || known(before, now.Reason) {
+			if was == absent && !needsUserAction(t.kind) || alreadyReported(before, now.Reason) {
 				continue
 			}
 		case !ready || was == absent:
@@ -99,22 +99,22 @@ func severity(reason string) string {
 }
 
 // alreadyReported reports whether one of the eventConditions was already unhealthy with the same reason in before.
-func known(before []metav1.Condition, reason string) bool {
+func alreadyReported(before []metav1.Condition, reason string) bool {
 	return slices.ContainsFunc(before, func(c metav1.Condition) bool {
-		return c.Reason == reason && quality(before, c.Type) == bad &&
-			slices.ContainsFunc(told, func(t struct{ kind, action string }) bool { return t.kind == c.Type })
+		return c.Reason == reason && healthOf(before, c.Type) == bad &&
+			slices.ContainsFunc(eventConditions, func(t struct{ kind, action string }) bool { return t.kind == c.Type })
 	})
 }
 
 // needsUserAction reports whether an unhealthy condition of this type on a new object stays unhealthy until a user acts.
-func standsStill(kind string) bool {
+func needsUserAction(kind string) bool {
 	return kind == v1alpha1.ConditionStalled || kind == v1alpha1.ConditionAccepted || kind == v1alpha1.ConditionResolvedRefs
 }
 
-type qualityOf int
+type health int
 
 const (
-	absent qualityOf = iota
+	absent health = iota
 	unknown
 	good
 	bad
@@ -122,7 +122,7 @@ const (
 
 // healthOf classifies the condition of type kind in list. True is good and False is bad, except for Stalled, where it is the
 // reverse.
-func quality(list []metav1.Condition, kind string) qualityOf {
+func healthOf(list []metav1.Condition, kind string) health {
 	c := meta.FindStatusCondition(list, kind)
 	switch {
 	case c == nil:

@@ -16,7 +16,7 @@ import (
 )
 
 // flushTimeout is how long pending events may take to be written when the operator shuts down.
-const lastEvents = 5 * time.Second
+const flushTimeout = 5 * time.Second
 
 // NewWriter returns a recorder that writes events to the API server until ctx is done. client-go merges events with the same
 // object, type, reason and action into one series, and drops their notes. This recorder merges events only if their notes
@@ -30,7 +30,7 @@ func NewWriter(ctx context.Context, config *rest.Config, c *http.Client, scheme 
 }
 
 func newWriter(ctx context.Context, to events.EventSink, scheme *runtime.Scheme, reporter string) (events.EventRecorder, error) {
-	broadcaster := events.NewBroadcaster(unmarked{to})
+	broadcaster := events.NewBroadcaster(noteHashRemover{to})
 	recording, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	if err := broadcaster.StartRecordingToSinkWithContext(recording); err != nil {
 		cancel()
@@ -38,16 +38,16 @@ func newWriter(ctx context.Context, to events.EventSink, scheme *runtime.Scheme,
 	}
 	context.AfterFunc(ctx, func() {
 		broadcaster.Shutdown() // flushes the queued events
-		time.AfterFunc(lastEvents, cancel)
+		time.AfterFunc(flushTimeout, cancel)
 	})
-	return marked{broadcaster.NewRecorder(scheme, reporter)}, nil
+	return noteHashRecorder{broadcaster.NewRecorder(scheme, reporter)}, nil
 }
 
 // noteHashRecorder stores a hash of an event's note in the FieldPath of its object reference. client-go compares these
 // references, so it does not merge events with different notes.
-type marked struct{ events.EventRecorder }
+type noteHashRecorder struct{ events.EventRecorder }
 
-func (m marked) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
+func (m noteHashRecorder) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
 	if to, ok := regarding.(*corev1.ObjectReference); ok {
 		sum := fnv.New64a()
 		fmt.Fprintf(sum, note, args...)
@@ -60,9 +60,9 @@ func (m marked) Eventf(regarding, related runtime.Object, kind, reason, action, 
 
 // noteHashRemover removes the hash that noteHashRecorder has added, before an event is created. Patches need no such step,
 // because they only update the count of a series.
-type unmarked struct{ events.EventSink }
+type noteHashRemover struct{ events.EventSink }
 
-func (u unmarked) Create(ctx context.Context, event *eventsv1.Event) (*eventsv1.Event, error) {
+func (u noteHashRemover) Create(ctx context.Context, event *eventsv1.Event) (*eventsv1.Event, error) {
 	plain := *event
 	plain.Regarding.FieldPath = ""
 	return u.EventSink.Create(ctx, &plain)

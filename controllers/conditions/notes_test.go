@@ -65,7 +65,7 @@ func TestAnotherNoteIsAnotherEvent(t *testing.T) {
 			t.Errorf("written %q, counted %q", notes, server.counts)
 		}
 		cancel()
-		time.Sleep(lastEvents)
+		time.Sleep(flushTimeout)
 		synctest.Wait()
 	})
 }

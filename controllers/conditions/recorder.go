@@ -27,7 +27,7 @@ const (
 	PerSecond = 1
 	// A summary of dropped events is emitted once no event has been dropped for summaryDelay, and at the latest
 	// maxSummaryDelay after the first one was dropped.
-	gathering, gatherAtMost = 5 * time.Second, time.Minute
+	summaryDelay, maxSummaryDelay = 5 * time.Second, time.Minute
 )
 
 // ReasonEventsLeftOut is the reason of the event that summarizes the events dropped by the rate limit.
@@ -55,19 +55,19 @@ type Recorder struct {
 	Now func() time.Time
 
 	mu       sync.Mutex
-	clusters map[types.NamespacedName]*allowance
+	clusters map[types.NamespacedName]*eventBucket
 }
 
 // eventBucket is the token bucket for the events of one WampCluster, with counts of the dropped events.
-type allowance struct {
-	events float64
-	at     time.Time
+type eventBucket struct {
+	tokens     float64
+	refilledAt time.Time
 
-	leftOut int
+	dropped int
 	// unreported maps each reason to the number of events dropped since the last summary. hasWarning is true if one of them
 	// was a Warning. since and last are the times of the first and the latest of them.
-	untold      map[string]int
-	bad         bool
+	unreported  map[string]int
+	hasWarning  bool
 	since, last time.Time
 }
 
@@ -114,29 +114,29 @@ func (r *Recorder) admit(cluster types.NamespacedName, kind, reason string) bool
 	a := r.clusters[cluster]
 	if a == nil {
 		if r.clusters == nil {
-			r.clusters = map[types.NamespacedName]*allowance{}
+			r.clusters = map[types.NamespacedName]*eventBucket{}
 		}
-		a = &allowance{events: Burst, at: now}
+		a = &eventBucket{tokens: Burst, refilledAt: now}
 		r.clusters[cluster] = a
 	}
 	a.refill(now)
 	bad := kind == corev1.EventTypeWarning
-	if a.events >= 1 && (bad || a.events > Burst/2) {
-		a.events--
+	if a.tokens >= 1 && (bad || a.tokens > Burst/2) {
+		a.tokens--
 		return true
 	}
-	if len(a.untold) == 0 {
-		a.untold, a.since, a.bad = map[string]int{}, now, false
+	if len(a.unreported) == 0 {
+		a.unreported, a.since, a.hasWarning = map[string]int{}, now, false
 	}
-	a.leftOut++
-	a.untold[reason]++
-	a.last, a.bad = now, a.bad || bad
+	a.dropped++
+	a.unreported[reason]++
+	a.last, a.hasWarning = now, a.hasWarning || bad
 	return false
 }
 
-func (a *allowance) refill(now time.Time) {
-	a.events = min(Burst, a.events+PerSecond*now.Sub(a.at).Seconds())
-	a.at = now
+func (a *eventBucket) refill(now time.Time) {
+	a.tokens = min(Burst, a.tokens+PerSecond*now.Sub(a.refilledAt).Seconds())
+	a.refilledAt = now
 }
 
 // LeftOut returns how many events about the realms, procedures and services of a WampCluster the rate limit has dropped.
@@ -144,53 +144,53 @@ func (r *Recorder) LeftOut(cluster types.NamespacedName) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if a := r.clusters[cluster]; a != nil {
-		return a.leftOut
+		return a.dropped
 	}
 	return 0
 }
 
 // Start periodically emits the summaries of dropped events, until ctx is done.
 func (r *Recorder) Start(ctx context.Context) error {
-	ticker := time.NewTicker(gathering)
+	ticker := time.NewTicker(summaryDelay)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
-			for cluster, e := range r.due() {
-				r.tell(ctx, cluster, e)
+			for cluster, e := range r.dueSummaries() {
+				r.emitSummary(ctx, cluster, e)
 			}
 		}
 	}
 }
 
 // dueSummaries returns the summary of dropped events for each WampCluster whose summary is due, and resets its counts.
-func (r *Recorder) due() map[types.NamespacedName]Event {
+func (r *Recorder) dueSummaries() map[types.NamespacedName]Event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now, out := r.Now(), map[types.NamespacedName]Event{}
 	for cluster, a := range r.clusters {
-		if a.refill(now); a.events == Burst && a.leftOut == 0 {
+		if a.refill(now); a.tokens == Burst && a.dropped == 0 {
 			delete(r.clusters, cluster) // a full bucket without drops is the same as a new one
 		}
-		if len(a.untold) > 0 && (now.Sub(a.last) >= gathering || now.Sub(a.since) >= gatherAtMost) {
+		if len(a.unreported) > 0 && (now.Sub(a.last) >= summaryDelay || now.Sub(a.since) >= maxSummaryDelay) {
 			out[cluster] = a.summary()
-			a.untold = nil
+			a.unreported = nil
 		}
 	}
 	return out
 }
 
-func (a *allowance) summary() Event {
+func (a *eventBucket) summary() Event {
 	e := Event{Type: corev1.EventTypeNormal, Reason: ReasonEventsLeftOut, Action: "Summarize"}
-	if a.bad {
+	if a.hasWarning {
 		e.Type = corev1.EventTypeWarning
 	}
 	total, parts := 0, []string(nil)
-	for _, reason := range slices.Sorted(maps.Keys(a.untold)) {
-		total += a.untold[reason]
-		parts = append(parts, fmt.Sprintf("%d %s", a.untold[reason], reason))
+	for _, reason := range slices.Sorted(maps.Keys(a.unreported)) {
+		total += a.unreported[reason]
+		parts = append(parts, fmt.Sprintf("%d %s", a.unreported[reason], reason))
 	}
 	subject := fmt.Sprintf("%d events about its realms and procedures were", total)
 	if total == 1 {
@@ -202,7 +202,7 @@ func (a *allowance) summary() Event {
 }
 
 // emitSummary records e on the named WampCluster. If the WampCluster no longer exists, it deletes its token bucket instead.
-func (r *Recorder) tell(ctx context.Context, name types.NamespacedName, e Event) {
+func (r *Recorder) emitSummary(ctx context.Context, name types.NamespacedName, e Event) {
 	cluster := &v1alpha1.WampCluster{}
 	switch err := r.Clusters.Get(ctx, name, cluster); {
 	case err == nil:

@@ -87,7 +87,7 @@ func TestTooManyEvents(t *testing.T) {
 			t.Errorf("what has not been too many: %q", written)
 		}
 		synctest.Wait()
-		time.Sleep(2 * gathering)
+		time.Sleep(2 * summaryDelay)
 		synctest.Wait()
 		const want = "WampCluster/demo@ Warning EventsLeftOut 4900 events about its realms and procedures were omitted because too many occurred at once (4900 NoRouters): "
 		if written := book.since(); len(written) != 1 || !strings.HasPrefix(written[0], want) {

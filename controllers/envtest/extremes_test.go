@@ -73,7 +73,7 @@ func (e *extremes) storeSpecs(kind string) {
 			continue
 		}
 		example := schematest.Nearest(examples, field)[0]
-		if small := example.Around(field); admin.Create(e.ctx, e.object(e.attached(small, field)), client.DryRunAll) == nil {
+		if small := example.TrimmedTo(field); admin.Create(e.ctx, e.object(e.attached(small, field)), client.DryRunAll) == nil {
 			example = small
 		}
 		for _, value := range values {
@@ -92,7 +92,7 @@ func (e *extremes) storeStatuses(kind string) {
 			continue
 		}
 		for _, value := range values {
-			object := e.object(e.attached(example.Around(field), field))
+			object := e.object(e.attached(example.TrimmedTo(field), field))
 			e.create(object)
 			status := schematest.Document{}.With(field, value).JSON()
 			status = bytes.ReplaceAll(status, []byte(`ime":"a"`), []byte(`ime":"2030-01-01T00:00:00Z"`))

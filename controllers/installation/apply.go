@@ -44,27 +44,27 @@ const ManifestsKey = "manifests.yaml"
 // each object.
 //
 // Apply waits for the CRDs to be served, until ctx is done.
-func Apply(ctx context.Context, c client.Client, name types.NamespacedName, say func(string)) error {
+func Apply(ctx context.Context, c client.Client, name types.NamespacedName, progress func(string)) error {
 	owner := &corev1.ConfigMap{}
-	if err := until(ctx, func(ctx context.Context) error { return c.Get(ctx, name, owner) }); err != nil {
+	if err := retryUntilDone(ctx, func(ctx context.Context) error { return c.Get(ctx, name, owner) }); err != nil {
 		return fmt.Errorf("reading the ConfigMap %s: %w", name, err)
 	}
 	if err := ownJob(ctx, c, owner); err != nil {
-		say("the Job " + owner.Name + " gets no owner, and stays when the ConfigMap is deleted: " + err.Error())
+		progress("the Job " + owner.Name + " gets no owner, and stays when the ConfigMap is deleted: " + err.Error())
 	}
 	wanted, err := manifests(owner)
 	if err != nil {
-		return refusal(err.Error())
+		return permanentError(err.Error())
 	}
 	for _, object := range wanted {
-		what := object.GetKind() + " " + object.GetName()
-		if err := until(ctx, func(ctx context.Context) error { return apply(ctx, c, owner, object.DeepCopy()) }); err != nil {
-			return fmt.Errorf("applying %s: %w", what, err)
+		description := object.GetKind() + " " + object.GetName()
+		if err := retryUntilDone(ctx, func(ctx context.Context) error { return apply(ctx, c, owner, object.DeepCopy()) }); err != nil {
+			return fmt.Errorf("applying %s: %w", description, err)
 		}
-		say(what + " applied")
+		progress(description + " applied")
 	}
 	// Prune last, so that a procedure stays declared while its WampProcedure is being renamed.
-	return prune(ctx, c, owner, wanted, say)
+	return prune(ctx, c, owner, wanted, progress)
 }
 
 // ownJob makes the ConfigMap the owner of the Job with the same name, which is the Helm hook that runs Apply. Helm deletes a
@@ -110,9 +110,9 @@ func manifests(owner *corev1.ConfigMap) ([]*unstructured.Unstructured, error) {
 		if object.GetName() == "" {
 			return nil, fmt.Errorf("document %d of %s has no metadata.name", n, ManifestsKey)
 		}
-		if is := object.GetNamespace(); is != "" && is != owner.Namespace {
+		if namespace := object.GetNamespace(); namespace != "" && namespace != owner.Namespace {
 			return nil, fmt.Errorf("%s %s has the namespace %s, but it must be in %s: remove metadata.namespace",
-				object.GetKind(), object.GetName(), is, owner.Namespace)
+				object.GetKind(), object.GetName(), namespace, owner.Namespace)
 		}
 		object.SetNamespace(owner.Namespace)
 		objects = append(objects, object)
@@ -126,14 +126,14 @@ func manifests(owner *corev1.ConfigMap) ([]*unstructured.Unstructured, error) {
 // apply applies object with the ConfigMap as its owner. It refuses to take over an object that someone else has created,
 // because uninstalling the Helm release would then delete that object.
 func apply(ctx context.Context, c client.Client, owner *corev1.ConfigMap, object *unstructured.Unstructured) error {
-	there := &unstructured.Unstructured{}
-	there.SetGroupVersionKind(object.GroupVersionKind())
-	err := c.Get(ctx, client.ObjectKeyFromObject(object), there)
+	existing := &unstructured.Unstructured{}
+	existing.SetGroupVersionKind(object.GroupVersionKind())
+	err := c.Get(ctx, client.ObjectKeyFromObject(object), existing)
 	if client.IgnoreNotFound(err) != nil {
 		return err
 	}
-	if err == nil && !owned(there, owner) && there.GetLabels()[LabelAppliedFrom] != owner.Name {
-		return refusal("it already exists and was not created by this release: delete it, label it " + LabelAppliedFrom + "=" + owner.Name + " to adopt it, or choose another name")
+	if err == nil && !owned(existing, owner) && existing.GetLabels()[LabelAppliedFrom] != owner.Name {
+		return permanentError("it already exists and was not created by this release: delete it, label it " + LabelAppliedFrom + "=" + owner.Name + " to adopt it, or choose another name")
 	}
 	labels := object.GetLabels()
 	if labels == nil {
@@ -152,11 +152,11 @@ func owned(object *unstructured.Unstructured, owner *corev1.ConfigMap) bool {
 // prune deletes the objects that the ConfigMap owns and that are not in wanted. It skips objects that have LabelAppliedFrom
 // but no owner reference to this ConfigMap. They belong to a deleted ConfigMap of the same name, and will be garbage
 // collected.
-func prune(ctx context.Context, c client.Client, owner *corev1.ConfigMap, wanted []*unstructured.Unstructured, say func(string)) error {
+func prune(ctx context.Context, c client.Client, owner *corev1.ConfigMap, wanted []*unstructured.Unstructured, progress func(string)) error {
 	for _, kind := range kinds {
 		list := &unstructured.UnstructuredList{}
 		list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind + "List"))
-		err := until(ctx, func(ctx context.Context) error {
+		err := retryUntilDone(ctx, func(ctx context.Context) error {
 			err := c.List(ctx, list, client.InNamespace(owner.Namespace), client.MatchingLabels{LabelAppliedFrom: owner.Name})
 			if kind == v1alpha1.KindWampService && meta.IsNoMatchError(err) {
 				return nil // separately managed CRDs may be from a release without WampService
@@ -177,7 +177,7 @@ func prune(ctx context.Context, c client.Client, owner *corev1.ConfigMap, wanted
 			if err := client.IgnoreNotFound(c.Delete(ctx, object)); err != nil {
 				return fmt.Errorf("deleting %s %s: %w", kind, object.GetName(), err)
 			}
-			say(kind + " " + object.GetName() + " deleted")
+			progress(kind + " " + object.GetName() + " deleted")
 		}
 	}
 	return nil

@@ -17,29 +17,29 @@ import (
 // Check waits until the API server accepts all four custom resources and the operator is running: all replicas of the
 // Deployment are updated and available, and the named Lease in the Deployment's namespace has a holder. It creates no
 // objects. If ctx is done first, the error says which check has failed.
-func Check(ctx context.Context, c client.Client, deployment types.NamespacedName, lease string, say func(string)) error {
+func Check(ctx context.Context, c client.Client, deployment types.NamespacedName, lease string, progress func(string)) error {
 	steps := []struct {
 		what string
 		try  func(context.Context) error
 	}{
-		{"WampCluster, WampRealm, WampProcedure and WampService are served", func(ctx context.Context) error { return served(ctx, c, deployment.Namespace) }},
-		{"the Deployment " + deployment.Name + " is ready", func(ctx context.Context) error { return ready(ctx, c, deployment) }},
+		{"WampCluster, WampRealm, WampProcedure and WampService are served", func(ctx context.Context) error { return checkKindsServed(ctx, c, deployment.Namespace) }},
+		{"the Deployment " + deployment.Name + " is ready", func(ctx context.Context) error { return checkDeploymentReady(ctx, c, deployment) }},
 		{"an operator is active", func(ctx context.Context) error {
-			return held(ctx, c, types.NamespacedName{Namespace: deployment.Namespace, Name: lease}, time.Now())
+			return checkLeaseHeld(ctx, c, types.NamespacedName{Namespace: deployment.Namespace, Name: lease}, time.Now())
 		}},
 	}
 	for _, step := range steps {
-		if err := until(ctx, step.try); err != nil {
+		if err := retryUntilDone(ctx, step.try); err != nil {
 			return err
 		}
-		say(step.what)
+		progress(step.what)
 	}
 	return nil
 }
 
 // checkKindsServed creates an object of each custom resource kind in a dry run. Unlike API discovery, that also exercises
 // the CRD's schema and validation rules.
-func served(ctx context.Context, c client.Client, namespace string) error {
+func checkKindsServed(ctx context.Context, c client.Client, namespace string) error {
 	meta := metav1.ObjectMeta{Name: "wamp-operator-check", Namespace: namespace}
 	reference := v1alpha1.ClusterReference{Name: meta.Name}
 	for kind, object := range map[string]client.Object{
@@ -57,7 +57,7 @@ func served(ctx context.Context, c client.Client, namespace string) error {
 	return nil
 }
 
-func ready(ctx context.Context, c client.Client, name types.NamespacedName) error {
+func checkDeploymentReady(ctx context.Context, c client.Client, name types.NamespacedName) error {
 	d := &appsv1.Deployment{}
 	if err := c.Get(ctx, name, d); err != nil {
 		return fmt.Errorf("reading the Deployment: %w", err)
@@ -80,7 +80,7 @@ func ready(ctx context.Context, c client.Client, name types.NamespacedName) erro
 }
 
 // checkLeaseHeld returns an error unless the Lease has a holder and was renewed within its duration.
-func held(ctx context.Context, c client.Client, name types.NamespacedName, now time.Time) error {
+func checkLeaseHeld(ctx context.Context, c client.Client, name types.NamespacedName, now time.Time) error {
 	l := &coordinationv1.Lease{}
 	if err := c.Get(ctx, name, l); err != nil {
 		return fmt.Errorf("reading the Lease of the active operator: %w", err)

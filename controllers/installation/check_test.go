@@ -12,7 +12,7 @@ func TestDeploymentWithAnOldReplicaIsNotReady(t *testing.T) {
 	for replicas, want := range map[int32]bool{1: true, 2: false} {
 		deployment := &appsv1.Deployment{Status: appsv1.DeploymentStatus{Replicas: replicas, UpdatedReplicas: 1, AvailableReplicas: 1}}
 		deployment.Name = "operator"
-		err := ready(t.Context(), fake.NewClientBuilder().WithObjects(deployment).Build(), client.ObjectKeyFromObject(deployment))
+		err := checkDeploymentReady(t.Context(), fake.NewClientBuilder().WithObjects(deployment).Build(), client.ObjectKeyFromObject(deployment))
 		if (err == nil) != want {
 			t.Errorf("with %d replicas, of which one is updated: %v", replicas, err)
 		}

@@ -20,7 +20,7 @@ import (
 )
 
 // pollInterval is the pause before a failed request or check is retried.
-const pause = 500 * time.Millisecond
+const pollInterval = 500 * time.Millisecond
 
 // Name parses text of the form NAMESPACE/NAME.
 func Name(text string) (types.NamespacedName, error) {
@@ -32,22 +32,22 @@ func Name(text string) (types.NamespacedName, error) {
 }
 
 // permanentError is an error that a retry cannot fix.
-type refusal string
+type permanentError string
 
-func (r refusal) Error() string { return string(r) }
+func (r permanentError) Error() string { return string(r) }
 
 // Refused reports whether err is permanent: a retry cannot succeed until a user changes the manifests or another object.
 func Refused(err error) bool {
-	var refused refusal
+	var refused permanentError
 	kind := apierror.Classify(err)
 	return errors.As(err, &refused) || ssa.Refused(err) != nil || kind == apierror.BadRequest || kind == apierror.DryRunUnsupported
 }
 
 // retryUntilDone calls try until it succeeds, because new CRDs and RBAC rules take a moment to come into effect. It returns
 // a permanent error (see Refused) at once. When ctx is done, it returns the last error.
-func until(ctx context.Context, try func(context.Context) error) error {
+func retryUntilDone(ctx context.Context, try func(context.Context) error) error {
 	var last error
-	err := wait.PollUntilContextCancel(ctx, pause, true, func(ctx context.Context) (bool, error) {
+	err := wait.PollUntilContextCancel(ctx, pollInterval, true, func(ctx context.Context) (bool, error) {
 		err := try(ctx)
 		if err == nil {
 			return true, nil

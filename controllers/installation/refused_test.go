@@ -19,7 +19,7 @@ func TestRefused(t *testing.T) {
 	}{
 		{apierrors.NewInvalid(kind, "demo", nil), true},
 		{apierrors.NewBadRequest("unknown field"), true},
-		{refusal(wrong.Error()), true},
+		{permanentError(wrong.Error()), true},
 		{apierrors.NewInternalError(errors.New("failed to create typed patch object (apps/demo; …): .spec.env: duplicate entries for key [name=\"A\"]")), true},
 		{apierrors.NewInternalError(errors.New("etcdserver: request timed out")), false},
 		{apierrors.NewNotFound(resource, "demo"), false},

@@ -95,7 +95,7 @@ func TestReadIssuer(t *testing.T) {
 			return 200, "<html>"
 		}, "its keys are not a JSON Web Key Set"},
 		"too large": {func(_, self string) (int, string) {
-			return 200, discovery(self, self) + strings.Repeat(" ", maxAnswer)
+			return 200, discovery(self, self) + strings.Repeat(" ", maxResponseBytes)
 		}, "too large"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -24,8 +24,8 @@ import (
 const (
 	readTimeout = 10 * time.Second
 	// maxResponseBytes is the size limit for an issuer's HTTP response.
-	maxAnswer = 1 << 20
-	maxHops   = 5
+	maxResponseBytes = 1 << 20
+	maxRedirects     = 5
 
 	discoveryPath = "/.well-known/openid-configuration"
 )
@@ -38,7 +38,7 @@ type Keys struct {
 }
 
 // equal reports whether other has the same issuer and the same keys. other may be nil.
-func (k *Keys) same(other *Keys) bool {
+func (k *Keys) equal(other *Keys) bool {
 	return other != nil && k.Issuer == other.Issuer &&
 		slices.EqualFunc(k.Set, other.Set, func(a, b json.RawMessage) bool { return bytes.Equal(a, b) })
 }
@@ -54,20 +54,20 @@ func (w *Watcher) readIssuer(ctx context.Context, s Source) (*Keys, error) {
 	if err != nil {
 		return nil, err
 	}
-	var about struct {
+	var discovery struct {
 		Issuer string `json:"issuer"`
 		Keys   string `json:"jwks_uri"`
 	}
-	if json.Unmarshal(document, &about) != nil {
+	if json.Unmarshal(document, &discovery) != nil {
 		return nil, errors.New("its discovery document is not a JSON object with issuer and jwks_uri")
 	}
-	if about.Issuer != s.Issuer {
-		return nil, fmt.Errorf("the issuer did not match that of its discovery document, %.200q", about.Issuer)
+	if discovery.Issuer != s.Issuer {
+		return nil, fmt.Errorf("the issuer did not match that of its discovery document, %.200q", discovery.Issuer)
 	}
-	if u, err := url.Parse(about.Keys); err != nil || u.Scheme != "https" {
+	if u, err := url.Parse(discovery.Keys); err != nil || u.Scheme != "https" {
 		return nil, errors.New("jwks_uri of its discovery document is no https URL")
 	}
-	set, err := get(ctx, client, about.Keys)
+	set, err := get(ctx, client, discovery.Keys)
 	if err != nil {
 		return nil, err
 	}
@@ -89,14 +89,14 @@ func get(ctx context.Context, client *http.Client, from string) ([]byte, error) 
 
 // readKubernetes reads the keys with which the API server signs the tokens of ServiceAccounts.
 func readKubernetes(ctx context.Context, api rest.Interface) (*Keys, error) {
-	about, err := api.Get().AbsPath(discoveryPath).DoRaw(ctx)
+	discovery, err := api.Get().AbsPath(discoveryPath).DoRaw(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("reading the discovery document of the API server: %w", err)
 	}
 	var configuration struct {
 		Issuer string `json:"issuer"`
 	}
-	if err := json.Unmarshal(about, &configuration); err != nil || configuration.Issuer == "" {
+	if err := json.Unmarshal(discovery, &configuration); err != nil || configuration.Issuer == "" {
 		return nil, errors.New("the discovery document of the API server has no issuer")
 	}
 	set, err := api.Get().AbsPath("/openid/v1/jwks").DoRaw(ctx)
@@ -151,12 +151,12 @@ func (w *Watcher) client(authority string) (*http.Client, error) {
 	}
 	return &http.Client{
 		Timeout: readTimeout,
-		Transport: limited{&http.Transport{
+		Transport: limitedTransport{&http.Transport{
 			Proxy: proxy, DialContext: dialer.DialContext, ForceAttemptHTTP2: true,
 			TLSClientConfig: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12},
 		}},
 		CheckRedirect: func(r *http.Request, via []*http.Request) error {
-			if r.URL.Scheme != "https" || len(via) > maxHops {
+			if r.URL.Scheme != "https" || len(via) > maxRedirects {
 				return errors.New("it redirects too often, or to a URL without https")
 			}
 			return nil
@@ -171,10 +171,10 @@ var redirections = []int{
 
 // limitedTransport limits the size of responses, and discards any response that is neither a 200 nor a redirect. Error
 // messages could otherwise reveal the response body of an arbitrary server.
-type limited struct{ *http.Transport }
+type limitedTransport struct{ *http.Transport }
 
 // RoundTrip implements http.RoundTripper.
-func (l limited) RoundTrip(r *http.Request) (*http.Response, error) {
+func (l limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer, err := l.Transport.RoundTrip(r)
 	if err != nil {
 		return nil, err
@@ -184,6 +184,6 @@ func (l limited) RoundTrip(r *http.Request) (*http.Response, error) {
 		answer.Body.Close()
 		return nil, fmt.Errorf("the answer is %s", answer.Status)
 	}
-	answer.Body = http.MaxBytesReader(nil, answer.Body, maxAnswer)
+	answer.Body = http.MaxBytesReader(nil, answer.Body, maxResponseBytes)
 	return answer, nil
 }

@@ -66,7 +66,7 @@ func (w *Watcher) Start(ctx context.Context) error {
 	w.mu.Lock()
 	w.ctx = ctx
 	for s, r := range w.watched {
-		w.begin(s, r)
+		w.startReader(s, r)
 	}
 	w.mu.Unlock()
 	<-ctx.Done()
@@ -107,7 +107,7 @@ func (w *Watcher) Watch(cluster types.NamespacedName, sources map[Source]bool) {
 				w.watched = map[Source]*reader{}
 			}
 			w.watched[s] = r
-			w.begin(s, r)
+			w.startReader(s, r)
 		}
 		r.clusters[cluster] = struct{}{}
 	}
@@ -139,7 +139,7 @@ func (w *Watcher) Refresh(cluster types.NamespacedName, issuer string) {
 }
 
 // startReader starts the goroutine that fetches the keys of s. It does nothing unless Start is running. w.mu must be held.
-func (w *Watcher) begin(s Source, r *reader) {
+func (w *Watcher) startReader(s Source, r *reader) {
 	if w.ctx == nil {
 		return
 	}
@@ -204,7 +204,7 @@ func (w *Watcher) store(s Source, r *reader, keys *Keys, err error) {
 	defer w.mu.Unlock()
 	failing := r.err != nil
 	r.err = err
-	changed := err == nil && !keys.same(r.keys)
+	changed := err == nil && !keys.equal(r.keys)
 	if changed {
 		r.keys = keys
 		w.Log.Info("read the keys of an issuer", "issuer", s.name(), "keys", len(keys.Set))

@@ -17,7 +17,7 @@ import (
 const (
 	// maxObjectSeries is the most series per metric and WampCluster that are labeled with an individual WampProcedure or
 	// WampService.
-	maxNamed = 50
+	maxObjectSeries = 50
 	// takeoverWindow is the period over which the metric recent_takeovers counts losses of an active callee.
 	takeoverWindow = 15 * time.Minute
 )
@@ -29,12 +29,12 @@ var takeoversDesc = desc("recent_takeovers",
 // attachedObjects is a summary of the realms, procedures and services of all clusters.
 type attachedObjects struct {
 	realms, procedures, services tally
-	takeovers                    named
+	takeovers                    objectValues
 }
 
 // readAttached reads all realms, procedures and services from the cache, without copying them.
 func (c *Collector) readAttached(ctx context.Context) attachedObjects {
-	all := attachedObjects{realms: tally{}, procedures: tally{}, services: tally{}, takeovers: named{}}
+	all := attachedObjects{realms: tally{}, procedures: tally{}, services: tally{}, takeovers: objectValues{}}
 	since := time.Now().Add(-takeoverWindow)
 
 	var realms v1alpha1.WampRealmList
@@ -95,27 +95,27 @@ func takeovers(changes []v1alpha1.RouterActiveChange, since time.Time) (count in
 }
 
 // objectValues maps each WampCluster to the non-zero values of one metric for its WampProcedures and WampServices.
-type named map[types.NamespacedName][]namedValue
+type objectValues map[types.NamespacedName][]objectValue
 
-type namedValue struct {
+type objectValue struct {
 	key   snapshot.ObjectKey
 	value int
 }
 
-func (n named) add(cluster types.NamespacedName, key snapshot.ObjectKey, value int) {
+func (n objectValues) add(cluster types.NamespacedName, key snapshot.ObjectKey, value int) {
 	if value > 0 {
-		n[cluster] = append(n[cluster], namedValue{key, value})
+		n[cluster] = append(n[cluster], objectValue{key, value})
 	}
 }
 
 // emit writes at most maxObjectSeries series of metric for a cluster. It prefers larger values, then services over
 // procedures, and then sorts by name.
-func (n named) emit(s series, metric *prometheus.Desc, cluster types.NamespacedName) {
+func (n objectValues) emit(s series, metric *prometheus.Desc, cluster types.NamespacedName) {
 	values := n[cluster]
-	slices.SortFunc(values, func(a, b namedValue) int {
+	slices.SortFunc(values, func(a, b objectValue) int {
 		return cmp.Or(b.value-a.value, cmp.Compare(b.key.Kind, a.key.Kind), cmp.Compare(a.key.String(), b.key.String()))
 	})
-	for _, v := range values[:min(len(values), maxNamed)] {
+	for _, v := range values[:min(len(values), maxObjectSeries)] {
 		s.gauge(metric, float64(v.value), v.key.Kind, v.key.String())
 	}
 }

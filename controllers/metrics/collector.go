@@ -28,7 +28,7 @@ import (
 )
 
 // collectTimeout limits how long one scrape may wait for the cache.
-const patience = 5 * time.Second
+const collectTimeout = 5 * time.Second
 
 // Collector is the Prometheus collector for the metrics of all WampClusters.
 type Collector struct {
@@ -97,7 +97,7 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	default:
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), collectTimeout)
 	defer cancel()
 	var clusters v1alpha1.WampClusterList
 	if err := c.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy); err != nil {
@@ -163,17 +163,17 @@ func (c *Collector) cluster(cluster *v1alpha1.WampCluster, s series, attached at
 type tally map[types.NamespacedName]map[metav1.ConditionStatus]int
 
 func (t tally) count(cluster types.NamespacedName, generation int64, conditions []metav1.Condition) {
-	of := t[cluster]
-	if of == nil {
-		of = map[metav1.ConditionStatus]int{}
-		t[cluster] = of
+	byStatus := t[cluster]
+	if byStatus == nil {
+		byStatus = map[metav1.ConditionStatus]int{}
+		t[cluster] = byStatus
 	}
 	ready := meta.FindStatusCondition(conditions, v1alpha1.ConditionReady)
 	if ready == nil || ready.ObservedGeneration < generation {
-		of[metav1.ConditionUnknown]++
+		byStatus[metav1.ConditionUnknown]++
 		return
 	}
-	of[ready.Status]++
+	byStatus[ready.Status]++
 }
 
 // series writes metrics to out with the namespace and name of one WampCluster as labels.

@@ -35,7 +35,7 @@ const (
 	renewals = 4
 	// maxLeaseAge is the age of a renewTime at which a Lease is treated as expired on sight. It exceeds any plausible clock
 	// skew between nodes.
-	stale = 5 * time.Minute
+	maxLeaseAge = 5 * time.Minute
 )
 
 // Namespaces claims namespaces for this operator with Leases, and tracks which are held by other operators. It is safe for
@@ -62,7 +62,7 @@ type Namespaces struct {
 // by Namespaces.mu.
 type claim struct {
 	// requestMu serializes the API requests for this namespace's Lease.
-	asking sync.Mutex
+	requestMu sync.Mutex
 	// held is the Lease as this operator last wrote it, or nil if this operator is not known to hold it.
 	held *coordinationv1.Lease
 	// owner is the name of the other operator that holds the namespace, or "" if this operator does. checked is when that
@@ -74,7 +74,7 @@ type claim struct {
 	renewed time.Time
 	seen    time.Time
 	// transferredAt is when this operator first saw that a user had transferred another operator's Lease to it.
-	given time.Time
+	transferredAt time.Time
 }
 
 func (n *Namespaces) duration() time.Duration {
@@ -102,20 +102,20 @@ func (n *Namespaces) claim(namespace string) *claim {
 // no operator holds.
 func (n *Namespaces) Owner(ctx context.Context, namespace string) (string, error) {
 	c := n.claim(namespace)
-	if owner, fresh := n.known(c); fresh {
+	if owner, fresh := n.cachedOwner(c); fresh {
 		return owner, nil
 	}
-	c.asking.Lock()
-	defer c.asking.Unlock()
-	if owner, fresh := n.known(c); fresh {
+	c.requestMu.Lock()
+	defer c.requestMu.Unlock()
+	if owner, fresh := n.cachedOwner(c); fresh {
 		return owner, nil
 	}
-	return n.ask(ctx, namespace, c)
+	return n.refresh(ctx, namespace, c)
 }
 
 // cachedOwner returns the namespace's last known owner, and reports whether that is still fresh. It goes stale before the
 // Lease expires, so that an operator that cannot renew stops writing before another takes over.
-func (n *Namespaces) known(c *claim) (owner string, fresh bool) {
+func (n *Namespaces) cachedOwner(c *claim) (owner string, fresh bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return c.owner, !c.checked.IsZero() && time.Since(c.checked) < n.duration()*(renewals-1)/renewals
@@ -123,9 +123,9 @@ func (n *Namespaces) known(c *claim) (owner string, fresh bool) {
 
 // refresh acquires or renews the namespace's Lease, records its owner in c, and notifies the subscribers of a change. It
 // returns the other operator that holds the Lease, or "". c.requestMu must be held.
-func (n *Namespaces) ask(ctx context.Context, namespace string, c *claim) (string, error) {
+func (n *Namespaces) refresh(ctx context.Context, namespace string, c *claim) (string, error) {
 	now := time.Now() // before the request, so that the Lease's age is never underestimated
-	owner, err := n.take(ctx, namespace, c, now)
+	owner, err := n.acquireOrRenew(ctx, namespace, c, now)
 	if apierrors.IsNotFound(err) { // the namespace is gone, and will be claimed again if it is recreated
 		n.mu.Lock()
 		delete(n.claims, namespace)
@@ -158,7 +158,7 @@ func (n *Namespaces) ask(ctx context.Context, namespace string, c *claim) (strin
 
 // acquireOrRenew writes this operator's name to the Lease and returns "". If another operator holds a valid Lease, it
 // returns that operator's name instead. The error is NotFound if the namespace does not exist.
-func (n *Namespaces) take(ctx context.Context, namespace string, c *claim, now time.Time) (string, error) {
+func (n *Namespaces) acquireOrRenew(ctx context.Context, namespace string, c *claim, now time.Time) (string, error) {
 	spec := coordinationv1.LeaseSpec{
 		HolderIdentity:       &n.Name,
 		LeaseDurationSeconds: ptr.To(int32(max(1, n.duration()/time.Second))),
@@ -170,7 +170,7 @@ func (n *Namespaces) take(ctx context.Context, namespace string, c *claim, now t
 		spec.AcquireTime, spec.LeaseTransitions = c.held.Spec.AcquireTime, c.held.Spec.LeaseTransitions
 		err := n.write(ctx, c, c.held, spec)
 		if !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
-			return without(c, err)
+			return ignoreRefusal(c, err)
 		}
 	}
 	lease := &coordinationv1.Lease{}
@@ -183,23 +183,23 @@ func (n *Namespaces) take(ctx context.Context, namespace string, c *claim, now t
 		if err = n.Client.Create(ctx, lease); err == nil {
 			c.held = lease
 		}
-		return without(c, err)
+		return ignoreRefusal(c, err)
 	}
 	if err != nil {
-		return without(c, err)
+		return ignoreRefusal(c, err)
 	}
 	switch holder := ptr.Deref(lease.Spec.HolderIdentity, ""); {
-	case holder != n.Name && holder != "" && c.runs(lease.Spec, now):
-		c.given = time.Time{}
+	case holder != n.Name && holder != "" && c.isUnexpired(lease.Spec, now):
+		c.transferredAt = time.Time{}
 		return holder, nil
 	case holder != n.Name:
 		spec.LeaseTransitions = ptr.To(ptr.Deref(lease.Spec.LeaseTransitions, 0) + 1)
-	case c.owner != "" && !c.left(now, n.duration()/renewals):
+	case c.owner != "" && !c.transferComplete(now, n.duration()/renewals):
 		return c.owner, nil
 	default:
 		spec.AcquireTime, spec.LeaseTransitions = lease.Spec.AcquireTime, lease.Spec.LeaseTransitions
 	}
-	return without(c, n.write(ctx, c, lease, spec))
+	return ignoreRefusal(c, n.write(ctx, c, lease, spec))
 }
 
 // write sets the spec of the Lease. It fails with a conflict if the Lease has changed since it was read.
@@ -217,7 +217,7 @@ func (n *Namespaces) write(ctx context.Context, c *claim, read *coordinationv1.L
 // ignoreRefusal returns the last known owner instead of err if err means that no Lease can be written: the namespace is
 // terminating, admission refuses Leases, or the operator has the RBAC role of a release without these Leases. The operator
 // then works without a Lease.
-func without(c *claim, err error) (string, error) {
+func ignoreRefusal(c *claim, err error) (string, error) {
 	refused := apierror.Classify(err).IsRefusal()
 	if refused || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return c.owner, nil
@@ -227,8 +227,8 @@ func without(c *claim, err error) (string, error) {
 
 // isUnexpired reports whether another operator's Lease is still valid: by the local clock, its renewTime has changed within
 // its duration.
-func (c *claim) runs(lease coordinationv1.LeaseSpec, now time.Time) bool {
-	if lease.RenewTime == nil || now.Sub(lease.RenewTime.Time) > stale {
+func (c *claim) isUnexpired(lease coordinationv1.LeaseSpec, now time.Time) bool {
+	if lease.RenewTime == nil || now.Sub(lease.RenewTime.Time) > maxLeaseAge {
 		return false
 	}
 	if !c.renewed.Equal(lease.RenewTime.Time) || c.seen.IsZero() {
@@ -239,14 +239,14 @@ func (c *claim) runs(lease coordinationv1.LeaseSpec, now time.Time) bool {
 
 // transferComplete reports whether one renewal interval has passed since a user wrote this operator's name into the Lease.
 // By then the former owner has read the Lease and stopped.
-func (c *claim) left(now time.Time, renewal time.Duration) bool {
-	if c.given.IsZero() {
-		c.given = now
+func (c *claim) transferComplete(now time.Time, renewal time.Duration) bool {
+	if c.transferredAt.IsZero() {
+		c.transferredAt = now
 	}
-	if now.Sub(c.given) < renewal {
+	if now.Sub(c.transferredAt) < renewal {
 		return false
 	}
-	c.given = time.Time{}
+	c.transferredAt = time.Time{}
 	return true
 }
 
@@ -284,9 +284,9 @@ func (n *Namespaces) Start(ctx context.Context) error {
 		n.mu.Unlock()
 		for _, namespace := range namespaces {
 			c := n.claim(namespace)
-			c.asking.Lock()
-			_, err := n.ask(ctx, namespace, c)
-			c.asking.Unlock()
+			c.requestMu.Lock()
+			_, err := n.refresh(ctx, namespace, c)
+			c.requestMu.Unlock()
 			lost := apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) // another operator wrote the Lease first
 			if err != nil && !lost && ctx.Err() == nil {
 				n.Log.Error(err, "renewing the Lease of a namespace", "namespace", namespace)

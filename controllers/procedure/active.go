@@ -19,7 +19,7 @@ const (
 )
 
 // sameChangeTolerance is how far the timestamps may differ when two routers report the same change of the active callee.
-const sameChange = 2 * time.Second
+const sameChangeTolerance = 2 * time.Second
 
 // unplanned lists the causes for which a change of the active callee is reported as a Warning event.
 var unplanned = []v1alpha1.ActiveCause{
@@ -33,7 +33,7 @@ func newChanges(status *v1alpha1.WampProcedureStatus, changes []v1alpha1.RouterA
 	if last == nil {
 		return changes
 	}
-	known, nearest := -1, sameChange
+	known, nearest := -1, sameChangeTolerance
 	for i, c := range changes {
 		if c.From != last.From || c.To != last.To {
 			continue

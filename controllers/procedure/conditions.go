@@ -38,7 +38,7 @@ func programmed(o observation) conditions.State {
 	if !state.IsTrue() {
 		return state
 	}
-	if ignored := outdated(o); ignored != nil {
+	if ignored := checkRouterFeatures(o); ignored != nil {
 		return *ignored
 	}
 	declared := o.procedure.Spec.Invoke

@@ -100,7 +100,7 @@ func (r *Reconciler) observeCluster(ctx context.Context, o *observation) error {
 	o.podOf = func(callee *v1alpha1.RouterCalleeState) string {
 		return r.Pods.LocationOf(o.procedure.Namespace, o.Cluster, callee).Pod
 	}
-	o.isRefused = func(callee *v1alpha1.RouterCalleeState) bool {
+	o.isGateClosed = func(callee *v1alpha1.RouterCalleeState) bool {
 		return r.Pods.LocationOf(o.procedure.Namespace, o.Cluster, callee).Refused
 	}
 	if o.procedure.Spec.Failover == nil {
@@ -128,14 +128,14 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		// There is no predicate, so the controller's own status writes trigger it too. A reconcile that saw an outdated
 		// status in the cache is thereby repeated.
 		For(&v1alpha1.WampProcedure{}).
-		Watches(&v1alpha1.WampCluster{}, ofCluster(r.all), builder.WithPredicates(clusterChanged)).
-		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampProcedure, r.all, r.registered)).
+		Watches(&v1alpha1.WampCluster{}, enqueueAttached(r.listForCluster), builder.WithPredicates(clusterChanged)).
+		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampProcedure, r.listForCluster, r.changedProcedures)).
 		WatchesRawSource(r.Pods.NodeSource(v1alpha1.KindWampProcedure)).
 		Complete(r)
 }
 
 // enqueueAttached returns a handler for WampCluster events that enqueues every object that all lists for the cluster.
-func ofCluster(all attachment.Lister) handler.EventHandler {
+func enqueueAttached(all attachment.Lister) handler.EventHandler {
 	return handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, cluster client.Object) (out []ctrl.Request) {
 		for _, name := range all(ctx, client.ObjectKeyFromObject(cluster)) {
 			out = append(out, ctrl.Request{NamespacedName: name})
@@ -145,12 +145,12 @@ func ofCluster(all attachment.Lister) handler.EventHandler {
 }
 
 // listForCluster returns the names of the WampProcedures that refer to cluster.
-func (r *Reconciler) all(ctx context.Context, cluster types.NamespacedName) []types.NamespacedName {
+func (r *Reconciler) listForCluster(ctx context.Context, cluster types.NamespacedName) []types.NamespacedName {
 	return r.list(ctx, client.MatchingFields{index.Cluster: index.ByCluster(cluster)})
 }
 
 // changedProcedures returns the names of the WampProcedures whose callees have changed.
-func (r *Reconciler) registered(ctx context.Context, change routerstate.Change) (out []types.NamespacedName) {
+func (r *Reconciler) changedProcedures(ctx context.Context, change routerstate.Change) (out []types.NamespacedName) {
 	for _, key := range change.Procedures {
 		out = append(out, r.list(ctx, client.MatchingFields{index.Procedure: index.ByProcedure(change.Cluster, key)})...)
 	}

@@ -17,7 +17,7 @@ const ReasonRoutersOutdated = "RoutersOutdated"
 
 // checkRouterFeatures returns a False Programmed condition if a serving router lacks a feature that the spec uses, and
 // otherwise nil.
-func outdated(o observation) *conditions.State {
+func checkRouterFeatures(o observation) *conditions.State {
 	spec := &o.procedure.Spec
 	var failover v1alpha1.Failover
 	if spec.Failover != nil {

@@ -25,11 +25,11 @@ func TestPoolFieldsBesideAnOlderRouter(t *testing.T) {
 			t.Fatal(err)
 		}
 		o := observation{procedure: asProcedure(service), serviceSpec: &service.Spec}
-		if got := outdated(o); got != nil {
+		if got := checkRouterFeatures(o); got != nil {
 			t.Errorf("%s with current routers: %+v", spec, got)
 		}
 		o.missingFeatures = []v1alpha1.RouterFeature{v1alpha1.FeaturePools}
-		got := outdated(o)
+		got := checkRouterFeatures(o)
 		if (got != nil) != (want != "") || got != nil && !strings.HasPrefix(got.Message, "A router ignores "+want+",") {
 			t.Errorf("%s: got %+v, want a condition that names %q", spec, got, want)
 		}
@@ -47,7 +47,7 @@ func TestShareAndScalesToZeroBesideAnOlderRouter(t *testing.T) {
 		if err := yaml.UnmarshalStrict([]byte(spec), &service.Spec); err != nil {
 			t.Fatal(err)
 		}
-		got := outdated(observation{
+		got := checkRouterFeatures(observation{
 			procedure: asProcedure(service), serviceSpec: &service.Spec,
 			missingFeatures: []v1alpha1.RouterFeature{v1alpha1.FeatureQueueShare, v1alpha1.FeatureScalesToZero},
 		})

@@ -40,7 +40,7 @@ type observation struct {
 	// podOf returns the name of a callee's pod, or "" if that is not known. It may be nil.
 	podOf func(*v1alpha1.RouterCalleeState) string
 	// isGateClosed reports whether the readiness gate of a callee's pod is False. It may be nil.
-	isRefused func(*v1alpha1.RouterCalleeState) bool
+	isGateClosed func(*v1alpha1.RouterCalleeState) bool
 }
 
 // awaitsReport reports whether the object is accepted and no router has reported yet. The previous status is kept meanwhile.
@@ -76,10 +76,10 @@ func (o observation) activePod() string {
 }
 
 // gatedStandby returns the name of a pod that runs a standby of the service and whose readiness gate is False, or "".
-func (o observation) refusedStandby() string {
+func (o observation) gatedStandby() string {
 	for i := range o.service.Instances {
 		instance := &o.service.Instances[i].RouterCalleeState
-		if o.isRefused != nil && instance.Stamp != o.active().Stamp && o.isRefused(instance) {
+		if o.isGateClosed != nil && instance.Stamp != o.active().Stamp && o.isGateClosed(instance) {
 			return o.podOf(instance)
 		}
 	}

@@ -25,7 +25,7 @@ func redundant(o observation) conditions.State {
 		return conditions.True(ReasonSingleCallee,
 			"invoke: single allows one callee and no standby: declare invoke: first for a hot standby.")
 	}
-	wanted := view.Wanted(&o.procedure.Spec)
+	wanted := view.WantedCallees(&o.procedure.Spec)
 	registered := len(o.live.Callees)
 	roster := o.roster()
 	usable := roster.Fit
@@ -53,12 +53,12 @@ func redundant(o observation) conditions.State {
 // and all standbys share one node, or share one router although there are several.
 func placement(o observation, usable []v1alpha1.RouterCalleeState) conditions.State {
 	if o.live.Invoke.HasActiveCallee() && len(usable) > 1 {
-		node := shared(usable, o.nodeOf)
+		node := sharedLocation(usable, o.nodeOf)
 		if node != "" {
 			return conditions.True(ReasonSharedNode, fmt.Sprintf(
 				"The active callee and all standbys run on the node %s, and would be lost with it: spread their pods with topologySpreadConstraints.", node))
 		}
-		router := shared(usable, func(callee *v1alpha1.RouterCalleeState) string { return callee.Replica })
+		router := sharedLocation(usable, func(callee *v1alpha1.RouterCalleeState) string { return callee.Replica })
 		if router != "" && o.Serving > 1 {
 			return conditions.True(ReasonSharedRouter, fmt.Sprintf(
 				"The active callee and all standbys are connected to the router %s: if it is lost, calls wait or fail until one has reconnected. Reconnect a standby to change that.", router))
@@ -71,15 +71,15 @@ func placement(o observation, usable []v1alpha1.RouterCalleeState) conditions.St
 }
 
 // sharedLocation returns the result of locationOf, such as a node name, if it is the same for all callees, and otherwise "".
-func shared(callees []v1alpha1.RouterCalleeState, placeOf func(*v1alpha1.RouterCalleeState) string) string {
-	if placeOf == nil {
+func sharedLocation(callees []v1alpha1.RouterCalleeState, locationOf func(*v1alpha1.RouterCalleeState) string) string {
+	if locationOf == nil {
 		return ""
 	}
-	place := placeOf(&callees[0])
+	location := locationOf(&callees[0])
 	for i := range callees {
-		if placeOf(&callees[i]) != place {
+		if locationOf(&callees[i]) != location {
 			return ""
 		}
 	}
-	return place
+	return location
 }

@@ -37,8 +37,8 @@ func (r *Reconciler) SetupServicesWithManager(mgr ctrl.Manager, options controll
 		Named("wampservice").
 		WithOptions(options).
 		WatchesRawSource(r.resolver().Services.Source(&handler.EnqueueRequestForObject{})).
-		Watches(&v1alpha1.WampCluster{}, ofCluster(services.all), builder.WithPredicates(clusterChanged)).
-		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampService, services.all, changedServices)).
+		Watches(&v1alpha1.WampCluster{}, enqueueAttached(services.servicesOfCluster), builder.WithPredicates(clusterChanged)).
+		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampService, services.servicesOfCluster, changedServices)).
 		WatchesRawSource(r.Pods.NodeSource(v1alpha1.KindWampService)).
 		Complete(services)
 }
@@ -96,7 +96,7 @@ func (r serviceReconciler) Reconcile(ctx context.Context, request ctrl.Request) 
 }
 
 // servicesOfCluster returns the names of the WampServices that refer to cluster.
-func (r serviceReconciler) all(ctx context.Context, cluster types.NamespacedName) (names []types.NamespacedName) {
+func (r serviceReconciler) servicesOfCluster(ctx context.Context, cluster types.NamespacedName) (names []types.NamespacedName) {
 	services, err := r.resolver().Services.OfCluster(ctx, cluster)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "listing WampServices")

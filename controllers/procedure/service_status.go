@@ -18,7 +18,7 @@ const (
 )
 
 // maxListedProcedures is the most missing procedures that a condition's message names.
-const namedInMessage = 3
+const maxListedProcedures = 3
 
 // asProcedure converts a WampService to a WampProcedure whose callees are the service's instances, so that both kinds share
 // the status code. The result has failover.exclusive only if the spec sets it explicitly. The default follows the cluster's
@@ -94,7 +94,7 @@ func serviceAvailable(o observation) conditions.State {
 	case service.MissingCount == 0:
 		return conditions.True(ReasonCalleeRegistered, "An instance has registered the procedures.")
 	}
-	named := service.Missing[:min(len(service.Missing), namedInMessage)]
+	named := service.Missing[:min(len(service.Missing), maxListedProcedures)]
 	missing := strings.Join(named, ", ")
 	if more := service.MissingCount - len(named); more > 0 {
 		missing += fmt.Sprintf(" and %d more", more)
@@ -105,10 +105,10 @@ func serviceAvailable(o observation) conditions.State {
 			"%s is drained, and no instance that gets calls has registered %s: start one that does, run kubectl wamp undrain, or mark them optional in spec.procedures.",
 			drained[0].Name(), missing))
 	}
-	if hasActive && o.refusedStandby() != "" {
+	if hasActive && o.gatedStandby() != "" {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
 			"The active instance %s has not registered %s, and the readiness gate refuses pod %s: see the conditions of that pod, and correct or undo its release.",
-			service.Active().Name(), missing, o.refusedStandby()))
+			service.Active().Name(), missing, o.gatedStandby()))
 	}
 	if hasActive {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(

@@ -20,16 +20,16 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 	p := o.procedure
 	out := v1alpha1.WampProcedureStatus{ObservedGeneration: p.Generation, ActiveCallee: "none"}
 
-	declared, answered, backed := programmed(o), available(o), redundant(o)
+	programmedState, availableState, redundantState := programmed(o), available(o), redundant(o)
 	if o.awaitsReport() {
 		out = *p.Status.DeepCopy()
 		out.ObservedGeneration = p.Generation
 		if out.ActiveCallee == "" {
 			out.ActiveCallee = "none"
 		}
-		declared = keep(p, v1alpha1.ConditionProgrammed, declared)
-		answered = keep(p, v1alpha1.ConditionAvailable, answered)
-		backed = keep(p, v1alpha1.ConditionRedundant, backed)
+		programmedState = storedCondition(p, v1alpha1.ConditionProgrammed, programmedState)
+		availableState = storedCondition(p, v1alpha1.ConditionAvailable, availableState)
+		redundantState = storedCondition(p, v1alpha1.ConditionRedundant, redundantState)
 	} else {
 		listCallees(&out, o)
 		out.ActiveInstance = cmp.Or(out.ActiveInstance, out.ActiveCallee)
@@ -43,11 +43,11 @@ func status(o observation, now time.Time) v1alpha1.WampProcedureStatus {
 	resolved := resolvedRefs(o)
 	out.Conditions = conditions.Merge(p.Status.Conditions, p.Generation, now,
 		conditions.Typed{Type: v1alpha1.ConditionAccepted, State: o.Accepted},
-		conditions.Typed{Type: v1alpha1.ConditionProgrammed, State: declared},
-		conditions.Typed{Type: v1alpha1.ConditionAvailable, State: answered},
-		conditions.Typed{Type: v1alpha1.ConditionRedundant, State: backed},
-		conditions.Typed{Type: v1alpha1.ConditionStalled, State: stalled(o.Accepted, resolved, declared)},
-		conditions.Typed{Type: v1alpha1.ConditionReady, State: ready(o, resolved, declared, answered)},
+		conditions.Typed{Type: v1alpha1.ConditionProgrammed, State: programmedState},
+		conditions.Typed{Type: v1alpha1.ConditionAvailable, State: availableState},
+		conditions.Typed{Type: v1alpha1.ConditionRedundant, State: redundantState},
+		conditions.Typed{Type: v1alpha1.ConditionStalled, State: stalled(o.Accepted, resolved, programmedState)},
+		conditions.Typed{Type: v1alpha1.ConditionReady, State: ready(o, resolved, programmedState, availableState)},
 	)
 	if p.Spec.HTTP != nil {
 		out.Conditions = append(out.Conditions, conditions.Merge(p.Status.Conditions, p.Generation, now,
@@ -96,7 +96,7 @@ func listCallees(out *v1alpha1.WampProcedureStatus, o observation) {
 // statusEvents returns the events for ejected callees and for changes of the active callee. The events for conditions are
 // emitted elsewhere.
 func statusEvents(o observation, next *v1alpha1.WampProcedureStatus) (all []conditions.Event) {
-	if e := ejection(&o.procedure.Status, next); e != nil {
+	if e := ejectionEvent(&o.procedure.Status, next); e != nil {
 		e.Note = strings.Replace(e.Note, "status.calleeList", o.calleeList(), 1)
 		all = append(all, *e)
 	}
@@ -108,7 +108,7 @@ func statusEvents(o observation, next *v1alpha1.WampProcedureStatus) (all []cond
 
 // ejectionEvent returns a Warning event if after has ejected callees and before has none, and otherwise nil. The note is
 // constant, so that repeated ejections are merged into one event with a count.
-func ejection(before, after *v1alpha1.WampProcedureStatus) *conditions.Event {
+func ejectionEvent(before, after *v1alpha1.WampProcedureStatus) *conditions.Event {
 	if before.EjectedCallees > 0 || after.EjectedCallees == 0 {
 		return nil
 	}
@@ -120,10 +120,10 @@ func ejection(before, after *v1alpha1.WampProcedureStatus) *conditions.Event {
 
 // storedCondition returns the condition of type kind from p's status. It returns fallback if the condition is missing or
 // refers to another generation.
-func keep(p *v1alpha1.WampProcedure, kind string, otherwise conditions.State) conditions.State {
+func storedCondition(p *v1alpha1.WampProcedure, kind string, fallback conditions.State) conditions.State {
 	have := meta.FindStatusCondition(p.Status.Conditions, kind)
 	if have == nil || have.ObservedGeneration != p.Generation {
-		return otherwise
+		return fallback
 	}
 	return conditions.State{Status: have.Status, Reason: have.Reason, Message: have.Message}
 }

@@ -123,10 +123,10 @@ func TestEjectedCallees(t *testing.T) {
 		if after.ActiveCallee != want || after.EjectedCallees != 2 || after.CalleeList[1].EjectedUntil != nil || after.CalleeList[3].EjectedUntil.Unix() != 7000 {
 			t.Errorf("%s: %+v, want the active callee %s", policy, after, want)
 		}
-		if e := ejection(&before, &after); e == nil || e.Reason != ReasonCalleeEjected {
+		if e := ejectionEvent(&before, &after); e == nil || e.Reason != ReasonCalleeEjected {
 			t.Errorf("event %+v", e)
 		}
-		if e := ejection(&after, &after); e != nil || ejection(&after, &before) != nil {
+		if e := ejectionEvent(&after, &after); e != nil || ejectionEvent(&after, &before) != nil {
 			t.Errorf("another event: %+v", e)
 		}
 	}

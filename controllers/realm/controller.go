@@ -72,20 +72,20 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		// There is no predicate, so the controller's own status writes trigger it too. A reconcile that saw an outdated
 		// status in the cache is thereby repeated.
 		For(&v1alpha1.WampRealm{}).
-		Watches(&v1alpha1.WampCluster{}, handler.EnqueueRequestsFromMapFunc(r.ofCluster), builder.WithPredicates(attachment.ClusterGone)).
-		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampRealm, r.all, nil)).
+		Watches(&v1alpha1.WampCluster{}, handler.EnqueueRequestsFromMapFunc(r.requestsForCluster), builder.WithPredicates(attachment.ClusterGone)).
+		WatchesRawSource(r.resolver().Source(v1alpha1.KindWampRealm, r.listForCluster, nil)).
 		Complete(r)
 }
 
-func (r *Reconciler) ofCluster(ctx context.Context, cluster client.Object) (out []ctrl.Request) {
-	for _, name := range r.all(ctx, client.ObjectKeyFromObject(cluster)) {
+func (r *Reconciler) requestsForCluster(ctx context.Context, cluster client.Object) (out []ctrl.Request) {
+	for _, name := range r.listForCluster(ctx, client.ObjectKeyFromObject(cluster)) {
 		out = append(out, ctrl.Request{NamespacedName: name})
 	}
 	return out
 }
 
 // listForCluster returns the names of the WampRealms that refer to cluster.
-func (r *Reconciler) all(ctx context.Context, cluster types.NamespacedName) (out []types.NamespacedName) {
+func (r *Reconciler) listForCluster(ctx context.Context, cluster types.NamespacedName) (out []types.NamespacedName) {
 	var realms v1alpha1.WampRealmList
 	if err := r.Client.List(ctx, &realms, client.MatchingFields{index.Cluster: index.ByCluster(cluster)}, client.UnsafeDisableDeepCopy); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "listing WampRealms")

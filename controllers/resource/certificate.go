@@ -47,17 +47,17 @@ func TLSSecretName(cluster *v1alpha1.WampCluster) string {
 func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 	c := listenerCertificate(cluster)
 	names := make([]any, 0, 3+len(c.DNSNames))
-	for _, name := range append(serviceNames(cluster), c.DNSNames...) {
+	for _, name := range append(serviceDNSNames(cluster), c.DNSNames...) {
 		if !slices.Contains(names, any(name)) {
 			names = append(names, name)
 		}
 	}
-	secretTemplate := map[string]any{"labels": plain(certificateSecretLabels(cluster))}
+	secretTemplate := map[string]any{"labels": toAnyMap(certificateSecretLabels(cluster))}
 	annotations := objectAnnotations(cluster)
 	// cert-manager rejects its own annotations in secretTemplate.
 	maps.DeleteFunc(annotations, func(name, _ string) bool { return strings.HasPrefix(name, CertificateKind.Group+"/") })
 	if len(annotations) > 0 {
-		secretTemplate["annotations"] = plain(annotations)
+		secretTemplate["annotations"] = toAnyMap(annotations)
 	}
 	spec := map[string]any{
 		"secretName": CertificateName(cluster.Name),
@@ -78,7 +78,7 @@ func Certificate(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 	if c.Duration != nil {
 		spec["duration"] = c.Duration.Duration.String()
 	}
-	return foreign(CertificateKind, cluster, CertificateName(cluster.Name), spec)
+	return newUnstructured(CertificateKind, cluster, CertificateName(cluster.Name), spec)
 }
 
 // CertificateSecret returns an empty TLS Secret for cert-manager to fill. It has an owner reference to the WampCluster,
@@ -113,7 +113,7 @@ func CertificateSecretOwner(cluster *v1alpha1.WampCluster, secret *corev1.Secret
 
 // serviceDNSNames returns the DNS names of the client Service for the certificate, shortest first. The operator does not
 // know the cluster domain, so users must add a fully qualified name to dnsNames themselves.
-func serviceNames(cluster *v1alpha1.WampCluster) []string {
+func serviceDNSNames(cluster *v1alpha1.WampCluster) []string {
 	if listenerCertificate(cluster).ServiceNames == v1alpha1.ServiceNamesOmit {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 
 // newUnstructured returns an object of a third-party kind, with the WampCluster's labels and owner reference. The operator
 // writes only a few fields of such objects, which does not justify importing the modules with their Go types.
-func foreign(kind schema.GroupVersionKind, cluster *v1alpha1.WampCluster, name string, spec map[string]any) *unstructured.Unstructured {
+func newUnstructured(kind schema.GroupVersionKind, cluster *v1alpha1.WampCluster, name string, spec map[string]any) *unstructured.Unstructured {
 	object := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
 	object.SetGroupVersionKind(kind)
 	object.SetNamespace(cluster.Namespace)
@@ -32,7 +32,7 @@ func foreign(kind schema.GroupVersionKind, cluster *v1alpha1.WampCluster, name s
 }
 
 // toAnyMap converts a string map to the map type that unstructured objects require.
-func plain(in map[string]string) map[string]any {
+func toAnyMap(in map[string]string) map[string]any {
 	out := make(map[string]any, len(in))
 	for key, value := range in {
 		out[key] = value

@@ -8,7 +8,7 @@ import (
 )
 
 // appProtocolTCP is the appProtocol of the ports between routers. It keeps Istio from sniffing their traffic for HTTP.
-const opaque = "tcp"
+const appProtocolTCP = "tcp"
 
 // HeadlessService returns the Service whose DNS name routers resolve to find each other. It publishes unready addresses,
 // because a router becomes ready only after it has joined the others. It has the same IP families as the client Service, so
@@ -19,9 +19,9 @@ func HeadlessService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfig
 		WithPublishNotReadyAddresses(true).
 		WithSelector(Selector(cluster.Name)).
 		WithPorts(
-			servicePortOf(PortNameGossip, corev1.ProtocolTCP, PortGossip).WithAppProtocol(opaque),
+			servicePortOf(PortNameGossip, corev1.ProtocolTCP, PortGossip).WithAppProtocol(appProtocolTCP),
 			servicePortOf(PortNameGossipUDP, corev1.ProtocolUDP, PortGossip),
-			servicePortOf(PortNameLinks, corev1.ProtocolTCP, PortLinks).WithAppProtocol(opaque),
+			servicePortOf(PortNameLinks, corev1.ProtocolTCP, PortLinks).WithAppProtocol(appProtocolTCP),
 			servicePortOf(PortNameAdmin, corev1.ProtocolTCP, PortAdmin),
 		)
 	return withFamilies(corev1ac.Service(HeadlessServiceName(cluster.Name), cluster.Namespace).

@@ -14,7 +14,7 @@ import (
 
 // operatorPodLabels are two alternative label sets that select the operator's pods. Both are needed: the name label differs
 // if the chart is a subchart with an alias, and pods from older charts lack LabelOperator.
-var operators = []map[string]string{{"app.kubernetes.io/name": "wamp-operator"}, {LabelOperator: "true"}}
+var operatorPodLabels = []map[string]string{{"app.kubernetes.io/name": "wamp-operator"}, {LabelOperator: "true"}}
 
 // WantsNetworkPolicy reports whether the operator should create a NetworkPolicy for cluster.
 func WantsNetworkPolicy(cluster *v1alpha1.WampCluster) bool {
@@ -32,7 +32,7 @@ func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyA
 	routers := networkingv1ac.NetworkPolicyPeer().
 		WithPodSelector(metav1ac.LabelSelector().WithMatchLabels(Selector(cluster.Name)))
 	var operator []*networkingv1ac.NetworkPolicyPeerApplyConfiguration
-	for _, labels := range operators {
+	for _, labels := range operatorPodLabels {
 		operator = append(operator, networkingv1ac.NetworkPolicyPeer().
 			WithNamespaceSelector(metav1ac.LabelSelector()).
 			WithPodSelector(metav1ac.LabelSelector().WithMatchLabels(labels)))

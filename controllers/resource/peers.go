@@ -20,7 +20,7 @@ func PeersService(cluster *v1alpha1.WampCluster) *corev1ac.ServiceApplyConfigura
 		WithType(corev1.ServiceTypeClusterIP).
 		WithPublishNotReadyAddresses(true).
 		WithSelector(Selector(cluster.Name)).
-		WithPorts(servicePortOf(PortNameGossip, corev1.ProtocolTCP, PortGossip).WithAppProtocol(opaque))
+		WithPorts(servicePortOf(PortNameGossip, corev1.ProtocolTCP, PortGossip).WithAppProtocol(appProtocolTCP))
 	return withFamilies(corev1ac.Service(PeersServiceName(cluster.Name), cluster.Namespace).
 		WithLabels(objectLabels(cluster, nil)).
 		WithAnnotations(objectAnnotations(cluster)).

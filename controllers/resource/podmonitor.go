@@ -35,8 +35,8 @@ func PodMonitor(cluster *v1alpha1.WampCluster) *unstructured.Unstructured {
 	if interval := cluster.Spec.Monitoring.Interval; interval != nil {
 		endpoint["interval"] = prometheusDuration(interval.Duration)
 	}
-	object := foreign(PodMonitorKind, cluster, PodMonitorName(cluster.Name), map[string]any{
-		"selector":            map[string]any{"matchLabels": plain(Selector(cluster.Name))},
+	object := newUnstructured(PodMonitorKind, cluster, PodMonitorName(cluster.Name), map[string]any{
+		"selector":            map[string]any{"matchLabels": toAnyMap(Selector(cluster.Name))},
 		"podMetricsEndpoints": []any{endpoint},
 	})
 	object.SetLabels(objectLabels(cluster, cluster.Spec.Monitoring.Labels))

@@ -34,7 +34,7 @@ type Watch struct {
 	// missing maps each namespace to the permissions that the operator lacks there. The key "" means all namespaces.
 	missing map[string][]string
 	// skipped lists the namespaces that are not watched, because permissions were missing there at startup.
-	without []string
+	skipped []string
 }
 
 // Begin makes the first check, and returns the entries of w.Namespaces in which the operator has its permissions. It returns
@@ -49,16 +49,16 @@ func (w *Watch) Begin(ctx context.Context) ([]string, error) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var with []string
-	w.without = nil
+	var permitted []string
+	w.skipped = nil
 	for _, namespace := range w.Namespaces {
 		if len(w.missing[namespace]) == 0 {
-			with = append(with, namespace)
+			permitted = append(permitted, namespace)
 		} else {
-			w.without = append(w.without, namespace)
+			w.skipped = append(w.skipped, namespace)
 		}
 	}
-	return with, nil
+	return permitted, nil
 }
 
 // review updates w.missing with SelfSubjectAccessReviews, and logs each namespace in which permissions were lost or
@@ -112,7 +112,7 @@ func (w *Watch) Start(ctx context.Context) error {
 			continue
 		}
 		w.mu.Lock()
-		back := slices.ContainsFunc(w.without, func(namespace string) bool { return len(w.missing[namespace]) == 0 })
+		back := slices.ContainsFunc(w.skipped, func(namespace string) bool { return len(w.missing[namespace]) == 0 })
 		w.mu.Unlock()
 		if back {
 			return ErrNamespaceBack

@@ -34,11 +34,11 @@ type cluster struct {
 
 // router is one pod whose state is read.
 type router struct {
-	target    Target
-	cancel    context.CancelFunc
-	connected bool
-	report    *report
-	trouble   string
+	target      Target
+	cancel      context.CancelFunc
+	connected   bool
+	report      *report
+	streamError string
 }
 
 func newCluster(w *Watcher, name types.NamespacedName) *cluster {
@@ -69,14 +69,14 @@ func (c *cluster) watch(targets []Target, token string) {
 		c.token = token
 		for name, t := range wanted {
 			if c.routers[name] == nil {
-				c.listen(t, last[t])
+				c.startStream(t, last[t])
 				change.Replicas = true
 			}
 		}
 	})
 }
 
-func (c *cluster) listen(t Target, last *report) {
+func (c *cluster) startStream(t Target, last *report) {
 	ctx, cancel := context.WithCancel(c.watcher.ctx)
 	r := &router{target: t, cancel: cancel, report: last}
 	c.routers[t.Replica] = r
@@ -94,14 +94,14 @@ func (c *cluster) run(ctx context.Context, r *router, token string) {
 	pause := options.Retry
 	for ctx.Err() == nil {
 		err := read(ctx, options.Client, options.URL(r.target), token, func(line *v1alpha1.RouterState) {
-			if c.take(r, line) {
+			if c.applyLine(r, line) {
 				pause = options.Retry
 			}
 		})
 		if ctx.Err() != nil {
 			return
 		}
-		if c.lost(r, err) {
+		if c.markDisconnected(r, err) {
 			log.Info("the state stream of a router ended", "reason", err.Error())
 		}
 		select {
@@ -114,7 +114,7 @@ func (c *cluster) run(ctx context.Context, r *router, token string) {
 
 // applyLine merges a line of the state stream into the router's report. It reports whether the router is now connected,
 // which requires that the stream has delivered the full state (RouterState.Complete).
-func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
+func (c *cluster) applyLine(r *router, line *v1alpha1.RouterState) (connected bool) {
 	c.update(func(change *Change) {
 		if c.routers[r.target.Replica] != r {
 			return
@@ -130,8 +130,8 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 		}
 		before := *cmp.Or(next.Router, &v1alpha1.RouterReplicaState{})
 		var folded view.Changes
-		folded, heard = next.Fold(line)
-		if !heard {
+		folded, connected = next.Fold(line)
+		if !connected {
 			return
 		}
 		changed := folded.Procedures
@@ -144,27 +144,27 @@ func (c *cluster) take(r *router, line *v1alpha1.RouterState) (heard bool) {
 		}
 		change.Procedures = changed
 		change.addRefusals(before.RefusedRegistrations, next.Router.RefusedRegistrations)
-		change.Replicas = !r.connected || !sameButSessions(before, *next.Router)
-		r.report, r.connected, r.trouble = next, true, ""
+		change.Replicas = !r.connected || !equalIgnoringSessions(before, *next.Router)
+		r.report, r.connected, r.streamError = next, true, ""
 	})
-	return heard
+	return connected
 }
 
 // markDisconnected records the end of a router's stream. It reports whether the router was connected.
-func (c *cluster) lost(r *router, reason error) (was bool) {
+func (c *cluster) markDisconnected(r *router, reason error) (wasConnected bool) {
 	c.update(func(change *Change) {
 		if c.routers[r.target.Replica] != r {
 			return
 		}
-		was = r.connected
-		if was {
+		wasConnected = r.connected
+		if wasConnected {
 			change.Procedures = slices.Collect(maps.Keys(r.report.Procedures))
 			change.Services = slices.Collect(maps.Keys(r.report.Services))
 		}
-		change.Replicas = was || r.trouble != reason.Error()
-		r.connected, r.trouble = false, reason.Error()
+		change.Replicas = wasConnected || r.streamError != reason.Error()
+		r.connected, r.streamError = false, reason.Error()
 	})
-	return was
+	return wasConnected
 }
 
 // update runs f under the lock, and then notifies the subscribers of the changes.
@@ -184,7 +184,7 @@ func (c *cluster) update(f func(*Change)) {
 	if now.Reachability != before.Reachability || (len(hashes) == 0) != (len(after) == 0) || supportChanged {
 		change.All, change.Replicas = true, true
 	}
-	change.Hashes = differing(hashes, after)
+	change.Hashes = changedValues(hashes, after)
 	c.mu.Unlock()
 	if change.Replicas || change.All || len(change.Hashes) > 0 || len(change.Procedures) > 0 || len(change.Services) > 0 {
 		c.watcher.notify(change)
@@ -239,10 +239,10 @@ func (c *cluster) view() View {
 
 func (c *cluster) viewLocked() View {
 	v := View{Reachability: c.reachability, Hearing: c.reachability, Replicas: make(map[string]Replica, len(c.routers))}
-	believed := c.heard()
+	usable := c.usableReports()
 	for name, r := range c.routers {
-		replica := Replica{Connected: r.connected, Trouble: r.trouble}
-		replica.Believed = believed[name] != nil && c.reachability == Reachable
+		replica := Replica{Connected: r.connected, Trouble: r.streamError}
+		replica.Believed = usable[name] != nil && c.reachability == Reachable
 		if r.report != nil {
 			state := *r.report.Router
 			replica.State = &state
@@ -255,12 +255,12 @@ func (c *cluster) viewLocked() View {
 func (c *cluster) procedure(key snapshot.ProcedureKey) (Procedure, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return merge(key, c.heard())
+	return merge(key, c.usableReports())
 }
 
 // usableReports returns the reports of the connected routers. If none is connected, it returns the last report of each
 // router.
-func (c *cluster) heard() map[string]*report {
+func (c *cluster) usableReports() map[string]*report {
 	connected, all := map[string]*report{}, map[string]*report{}
 	for name, r := range c.routers {
 		if r.report == nil {
@@ -290,13 +290,13 @@ func (c *cluster) close() {
 }
 
 // equalIgnoringSessions reports whether two states are equal except for the number of sessions, which no status shows.
-func sameButSessions(a, b v1alpha1.RouterReplicaState) bool {
+func equalIgnoringSessions(a, b v1alpha1.RouterReplicaState) bool {
 	a.Sessions, b.Sessions = 0, 0
 	return reflect.DeepEqual(a, b)
 }
 
 // changedValues returns the old and the new value of each key that was added, removed or changed.
-func differing(before, after map[string]string) []string {
+func changedValues(before, after map[string]string) []string {
 	out := map[string]struct{}{}
 	for key, value := range before {
 		if after[key] != value {

@@ -51,13 +51,13 @@ func (l *Load) add(other Load) {
 type reportedLoad struct {
 	open Load
 	// answered is the router's total of answered calls, and lastAnswered is the time at which that total last grew.
-	answered uint64
-	grew     time.Time
+	answered     uint64
+	lastAnswered time.Time
 }
 
 func (r reportedLoad) current() Load {
 	load := r.open
-	load.Answered = time.Since(r.grew) < answeredFor
+	load.Answered = time.Since(r.lastAnswered) < answeredFor
 	return load
 }
 
@@ -108,8 +108,8 @@ type loadStream struct {
 	// far.
 	services map[snapshot.ProcedureKey]string
 	// err is the reason why the stream is broken, and brokenSince the time of the break. The next line clears err.
-	trouble error
-	broken  time.Time
+	err         error
+	brokenSince time.Time
 }
 
 // Load returns the load of a procedure, and a channel that is closed when it may have changed. It
@@ -163,12 +163,12 @@ func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (
 		s := c.replicas[name]
 		var old *OldRouterError
 		switch {
-		case s != nil && errors.As(s.trouble, &old):
+		case s != nil && errors.As(s.err, &old):
 			return sum, c.changed, old
-		case s == nil || s.procedures == nil && s.trouble == nil:
+		case s == nil || s.procedures == nil && s.err == nil:
 			return sum, c.changed, fmt.Errorf("the router %s has not reported its calls yet", name)
-		case s.procedures == nil, s.trouble != nil && time.Since(s.broken) >= l.watcher.options.Grace:
-			return sum, c.changed, fmt.Errorf("reading the calls of the router %s: %w", name, s.trouble)
+		case s.procedures == nil, s.err != nil && time.Since(s.brokenSince) >= l.watcher.options.Grace:
+			return sum, c.changed, fmt.Errorf("reading the calls of the router %s: %w", name, s.err)
 		}
 		sum.add(part(s))
 	}
@@ -189,21 +189,21 @@ func (l *Loads) cluster(name types.NamespacedName) *clusterLoad {
 	if c == nil {
 		c = &clusterLoad{used: time.Now(), changed: make(chan struct{}), replicas: map[string]*loadStream{}}
 		l.clusters[name] = c
-		c.follow(l.watcher, name)
-		l.watcher.begin(func() { l.run(c, name) })
+		c.syncStreams(l.watcher, name)
+		l.watcher.spawn(func() { l.run(c, name) })
 	}
 	return c
 }
 
 // run keeps a cluster's load streams in step with its routers, until the load has not been requested for loadIdle.
 func (l *Loads) run(c *clusterLoad, name types.NamespacedName) {
-	look := time.NewTicker(loadSync)
-	defer look.Stop()
+	ticker := time.NewTicker(loadSync)
+	defer ticker.Stop()
 	for {
 		select {
 		case <-l.watcher.ctx.Done():
 			return // ends the streams, too
-		case <-look.C:
+		case <-ticker.C:
 		}
 		l.mu.Lock()
 		c.mu.Lock()
@@ -219,12 +219,12 @@ func (l *Loads) run(c *clusterLoad, name types.NamespacedName) {
 		if idle {
 			return
 		}
-		c.follow(l.watcher, name)
+		c.syncStreams(l.watcher, name)
 	}
 }
 
 // syncStreams opens a load stream to each of the Watcher's routers, and closes the streams of all other routers.
-func (c *clusterLoad) follow(w *Watcher, name types.NamespacedName) {
+func (c *clusterLoad) syncStreams(w *Watcher, name types.NamespacedName) {
 	targets, token := w.targets(name)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -243,7 +243,7 @@ func (c *clusterLoad) follow(w *Watcher, name types.NamespacedName) {
 		ctx, cancel := context.WithCancel(w.ctx)
 		s := &loadStream{target: target, cancel: cancel}
 		c.replicas[replica] = s
-		w.begin(func() {
+		w.spawn(func() {
 			defer cancel()
 			c.read(ctx, w, s, token)
 		})
@@ -261,16 +261,16 @@ func (c *clusterLoad) read(ctx context.Context, w *Watcher, s *loadStream, token
 	for pause := w.options.Retry; ctx.Err() == nil; pause = min(2*pause, 20*w.options.Retry) {
 		err := read(ctx, w.options.Client, loadURL(w.options.URL(s.target)), token, func(line *v1alpha1.RouterLoad) {
 			pause = w.options.Retry
-			c.take(s, line)
+			c.applyLine(s, line)
 		})
 		if view.HasStatus(err, http.StatusNotFound) {
 			err, pause = &OldRouterError{Replica: s.target.Replica}, 20*w.options.Retry
 		}
 		c.mu.Lock()
-		if s.trouble == nil {
-			s.broken = time.Now()
+		if s.err == nil {
+			s.brokenSince = time.Now()
 		}
-		s.trouble = err
+		s.err = err
 		c.notify()
 		c.mu.Unlock()
 		select {
@@ -281,7 +281,7 @@ func (c *clusterLoad) read(ctx context.Context, w *Watcher, s *loadStream, token
 }
 
 // applyLine merges a line of a router's load stream into s.
-func (c *clusterLoad) take(s *loadStream, line *v1alpha1.RouterLoad) {
+func (c *clusterLoad) applyLine(s *loadStream, line *v1alpha1.RouterLoad) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	before := s.procedures
@@ -289,13 +289,13 @@ func (c *clusterLoad) take(s *loadStream, line *v1alpha1.RouterLoad) {
 		s.procedures = make(map[snapshot.ProcedureKey]reportedLoad, len(line.Procedures))
 		s.services = map[snapshot.ProcedureKey]string{}
 	}
-	s.trouble = nil
+	s.err = nil
 	for _, p := range line.Procedures {
 		key := snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 		load := before[key]
 		// The total in a router's first line may stem from old calls, so it is only a baseline.
 		if before != nil && p.Answered > load.answered {
-			load.grew = time.Now()
+			load.lastAnswered = time.Now()
 		}
 		load.answered = p.Answered
 		load.open = Load{Running: p.Running, Waiting: p.Waiting + p.Unmet}
@@ -320,7 +320,7 @@ func loadURL(state string) string {
 }
 
 // spawn runs f in a goroutine that Start waits for. It does nothing if the Watcher has stopped.
-func (w *Watcher) begin(f func()) {
+func (w *Watcher) spawn(f func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ctx.Err() == nil {

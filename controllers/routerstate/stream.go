@@ -10,11 +10,11 @@ import (
 
 // read passes every line of the stream at an address to handle, until the stream ends, the context is done, or the router is
 // silent for too long. It always returns an error.
-func read[Line any](ctx context.Context, client *http.Client, address, token string, take func(*Line)) error {
+func read[Line any](ctx context.Context, client *http.Client, address, token string, handle func(*Line)) error {
 	parsed, err := url.Parse(address)
 	if err != nil {
 		return err
 	}
 	base := url.URL{Scheme: parsed.Scheme, User: parsed.User, Host: parsed.Host}
-	return view.Follow(ctx, view.PortAt(client, base.String(), token), parsed.RequestURI(), take)
+	return view.Follow(ctx, view.PortAt(client, base.String(), token), parsed.RequestURI(), handle)
 }

@@ -284,7 +284,7 @@ func TestSilence(t *testing.T) {
 		if h.dialed("10.0.0.0") != 1 || !h.View(demo).Replicas["demo-0"].Connected {
 			t.Error("empty lines do not keep the stream")
 		}
-		time.Sleep(view.Silence + time.Second)
+		time.Sleep(view.StreamIdleTimeout + time.Second)
 		synctest.Wait()
 		if n := h.dialed("10.0.0.0"); n < 2 {
 			t.Error("a silent stream is not opened again")

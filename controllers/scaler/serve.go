@@ -71,7 +71,7 @@ func Add(mgr ctrl.Manager, o Options, resolver *attachment.Resolver, watcher *ro
 	if !o.enabled() {
 		return nil
 	}
-	p := &port{
+	p := &grpcRunnable{
 		options: o,
 		server: &Server{
 			Resolver: resolver, Loads: routerstate.NewLoads(watcher), Log: mgr.GetLogger().WithName("scaler"), stopping: make(chan struct{}),
@@ -99,17 +99,17 @@ func Add(mgr ctrl.Manager, o Options, resolver *attachment.Resolver, watcher *ro
 }
 
 // grpcRunnable is the manager.Runnable that serves a Server over gRPC.
-type port struct {
+type grpcRunnable struct {
 	options     Options
 	server      *Server
 	certificate *certwatcher.CertWatcher // nil without TLS
 }
 
 // NeedLeaderElection implements manager.LeaderElectionRunnable.
-func (p *port) NeedLeaderElection() bool { return true }
+func (p *grpcRunnable) NeedLeaderElection() bool { return true }
 
 // Start serves the scaler and publishes its endpoint, until ctx is done.
-func (p *port) Start(ctx context.Context) error {
+func (p *grpcRunnable) Start(ctx context.Context) error {
 	ln := p.options.Listener
 	if ln == nil {
 		var err error
@@ -150,7 +150,7 @@ func (p *port) Start(ctx context.Context) error {
 	return nil
 }
 
-func (p *port) tls() *tls.Config {
+func (p *grpcRunnable) tls() *tls.Config {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: p.certificate.GetCertificate, NextProtos: []string{"h2"}}
 	if p.options.ClientCA == "" {
 		return c
@@ -162,13 +162,13 @@ func (p *port) tls() *tls.Config {
 			p.server.Log.Error(err, "refusing a client")
 			return nil, err
 		}
-		with := c.Clone()
-		with.ClientCAs, with.ClientAuth = authorities, tls.RequireAndVerifyClientCert
-		return with, nil
+		config := c.Clone()
+		config.ClientCAs, config.ClientAuth = authorities, tls.RequireAndVerifyClientCert
+		return config, nil
 	}}
 }
 
-func (p *port) clientAuthorities() (*x509.CertPool, error) {
+func (p *grpcRunnable) clientAuthorities() (*x509.CertPool, error) {
 	text, err := os.ReadFile(p.options.ClientCA)
 	if err != nil {
 		return nil, fmt.Errorf("reading the authorities of the scaler's clients: %w", err)

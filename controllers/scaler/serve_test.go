@@ -67,7 +67,7 @@ func TestClientCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &port{
+	p := &grpcRunnable{
 		options: Options{Listener: ln, ClientCA: filepath.Join(own, "ca.crt")},
 		server:  &Server{Log: logr.Discard(), stopping: make(chan struct{})},
 	}

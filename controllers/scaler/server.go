@@ -17,9 +17,9 @@ import (
 
 const (
 	// reportTimeout is how long a request from KEDA waits for routers that have not reported yet.
-	patience = 2 * time.Second
+	reportTimeout = 2 * time.Second
 	// pollInterval is how often a gRPC stream checks for changes that trigger no notification.
-	lookEvery = 5 * time.Second
+	pollInterval = 5 * time.Second
 	// repeatActive is how often StreamIsActive repeats that the workload is active. KEDA may have missed the first message,
 	// and measures its cooldown period from the last one.
 	repeatActive = 5 * time.Second
@@ -43,10 +43,10 @@ func (s *Server) IsActive(ctx context.Context, ref *externalscaler.ScaledObjectR
 		return nil, err
 	}
 	load, err := s.awaitLoad(ctx, t)
-	if err != nil && !isOld(err) {
+	if err != nil && !isOldRouterError(err) {
 		return nil, err
 	}
-	return &externalscaler.IsActiveResponse{Result: isOld(err) || t.isActive(load)}, nil
+	return &externalscaler.IsActiveResponse{Result: isOldRouterError(err) || t.isActive(load)}, nil
 }
 
 // isActive reports whether the workload needs at least one pod, which it does if its open calls exceed activationCalls. If
@@ -102,7 +102,7 @@ func (s *Server) StreamMetricSpec(ref *externalscaler.ScaledObjectRef, stream ex
 			return stream.Context().Err()
 		case <-s.stopping:
 			return nil
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		}
 	}
 }
@@ -133,18 +133,18 @@ func (s *Server) StreamIsActive(ref *externalscaler.ScaledObjectRef, stream exte
 	}
 	log := s.Log.WithValues("scaledObject", t.scaledObject, "procedure", t.declaration.NamespacedName)
 	var sent time.Time
-	last, trouble := false, ""
+	last, lastError := false, ""
 	for {
 		load, changed, err := s.load(stream.Context(), t)
-		if text := textOf(err); text != trouble {
-			trouble = text
+		if text := textOf(err); text != lastError {
+			lastError = text
 			if text == "" {
 				log.Info("the calls of the procedure are known again")
 			} else {
 				log.Info("the callees are not scaled", "reason", text)
 			}
 		}
-		if err == nil || isOld(err) {
+		if err == nil || isOldRouterError(err) {
 			active := err != nil || t.isActive(load)
 			if sent.IsZero() || active != last || active && time.Since(sent) >= repeatActive {
 				if err := stream.Send(&externalscaler.IsActiveResponse{Result: active}); err != nil {
@@ -159,7 +159,7 @@ func (s *Server) StreamIsActive(ref *externalscaler.ScaledObjectRef, stream exte
 		case <-s.stopping:
 			return nil
 		case <-changed:
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		}
 	}
 }
@@ -176,7 +176,7 @@ func (s *Server) load(ctx context.Context, t trigger) (routerstate.Load, <-chan 
 	var old *routerstate.OldRouterError
 	switch {
 	case errors.As(err, &old):
-		err = &oldRouter{status.Newf(codes.FailedPrecondition, "WampCluster %s: %v. Until then no callee is removed", cluster, err)}
+		err = &oldRouterError{status.Newf(codes.FailedPrecondition, "WampCluster %s: %v. Until then no callee is removed", cluster, err)}
 	case err != nil:
 		err = status.Errorf(codes.Unavailable, "WampCluster %s: %v", cluster, err)
 	}
@@ -191,7 +191,7 @@ func (s *Server) awaitLoad(ctx context.Context, t trigger) (routerstate.Load, er
 // await retries request for up to reportTimeout while it fails with codes.Unavailable. request may return a channel that is
 // closed when a retry could succeed.
 func await[T any](ctx context.Context, request func() (T, <-chan struct{}, error)) (T, error) {
-	end := time.NewTimer(patience)
+	end := time.NewTimer(reportTimeout)
 	defer end.Stop()
 	for {
 		answer, changed, err := request()
@@ -204,7 +204,7 @@ func await[T any](ctx context.Context, request func() (T, <-chan struct{}, error
 		case <-end.C:
 			return answer, err
 		case <-changed:
-		case <-time.After(patience / 10):
+		case <-time.After(reportTimeout / 10):
 		}
 	}
 }
@@ -212,15 +212,15 @@ func await[T any](ctx context.Context, request func() (T, <-chan struct{}, error
 // oldRouterError is the error for a cluster with a router that is too old to report its open calls. The workload is then
 // reported as active, because calls may be waiting. It keeps its replicas, because the HorizontalPodAutoscaler does not
 // scale down without a metric.
-type oldRouter struct{ reason *status.Status }
+type oldRouterError struct{ reason *status.Status }
 
-func (e *oldRouter) Error() string { return e.reason.Err().Error() }
+func (e *oldRouterError) Error() string { return e.reason.Err().Error() }
 
 // GRPCStatus returns the gRPC status that is sent to KEDA for this error.
-func (e *oldRouter) GRPCStatus() *status.Status { return e.reason }
+func (e *oldRouterError) GRPCStatus() *status.Status { return e.reason }
 
-func isOld(err error) bool {
-	var old *oldRouter
+func isOldRouterError(err error) bool {
+	var old *oldRouterError
 	return errors.As(err, &old)
 }
 

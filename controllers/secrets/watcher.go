@@ -96,7 +96,7 @@ func (w *Watcher) Watch(cluster types.NamespacedName, secrets map[types.Namespac
 	for name := range secrets {
 		s := w.watched[name]
 		if s == nil {
-			s = w.begin(name)
+			s = w.startStream(name)
 		}
 		if _, joined := s.clusters[cluster]; !joined && s.last.Version != "" {
 			w.notify(cluster, s.last)
@@ -108,7 +108,7 @@ func (w *Watcher) Watch(cluster types.NamespacedName, secrets map[types.Namespac
 // Forget stops watching Secrets on behalf of cluster.
 func (w *Watcher) Forget(cluster types.NamespacedName) { w.Watch(cluster, nil) }
 
-func (w *Watcher) begin(name types.NamespacedName) *stream {
+func (w *Watcher) startStream(name types.NamespacedName) *stream {
 	ctx, cancel := context.WithCancel(w.ctx)
 	s := &stream{cancel: cancel, clusters: map[types.NamespacedName]struct{}{}}
 	w.watched[name] = s
@@ -124,7 +124,7 @@ func (w *Watcher) run(ctx context.Context, name types.NamespacedName) {
 	pause := retry
 	for ctx.Err() == nil {
 		began := time.Now()
-		err := w.follow(ctx, name)
+		err := w.watchOnce(ctx, name)
 		if ctx.Err() != nil {
 			return
 		}
@@ -144,12 +144,12 @@ func (w *Watcher) run(ctx context.Context, name types.NamespacedName) {
 
 // watchOnce watches the named Secret until the API server closes the watch. It notifies the subscribers at the start of
 // every attempt, even a failed one, so that a Secret that cannot be watched is at least read again.
-func (w *Watcher) follow(ctx context.Context, name types.NamespacedName) error {
+func (w *Watcher) watchOnce(ctx context.Context, name types.NamespacedName) error {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("SecretList"))
 	changes, err := w.client.Watch(ctx, list, client.InNamespace(name.Namespace),
 		client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector(metav1.ObjectNameField, name.Name)})
-	w.tell(ctx, Change{Secret: name})
+	w.broadcast(ctx, Change{Secret: name})
 	if err != nil {
 		return err
 	}
@@ -160,15 +160,15 @@ func (w *Watcher) follow(ctx context.Context, name types.NamespacedName) error {
 		case change.Type == watch.Error:
 			return fmt.Errorf("the API server returned: %v", change.Object)
 		case change.Type == watch.Deleted:
-			w.tell(ctx, Change{Secret: name})
+			w.broadcast(ctx, Change{Secret: name})
 		case ok && object.GetName() == name.Name:
-			w.tell(ctx, Change{Secret: name, Version: object.GetResourceVersion()})
+			w.broadcast(ctx, Change{Secret: name, Version: object.GetResourceVersion()})
 		}
 	}
 	return nil
 }
 
-func (w *Watcher) tell(ctx context.Context, change Change) {
+func (w *Watcher) broadcast(ctx context.Context, change Change) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := w.watched[change.Secret]

@@ -60,11 +60,11 @@ type Snapshot struct {
 	// Realms, Procedures and Services are the numbers of accepted objects of each kind.
 	Realms, Procedures, Services int
 
-	written
-	values map[place][sha256.Size]byte
+	documentIndex
+	values map[valueRef][sha256.Size]byte
 	items  []*item // the accepted objects, in their order in Content
 	// parentServices maps each WampProcedure that belongs to a WampService to that service.
-	refinements map[ObjectKey]*v1alpha1.WampService
+	parentServices map[ObjectKey]*v1alpha1.WampService
 
 	cluster         types.NamespacedName
 	clusterDocument []byte
@@ -104,13 +104,13 @@ func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, proced
 func (c *Compiler) CompileWithServices(info ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure, wampServices []v1alpha1.WampService) *Snapshot {
 	total := len(realms) + len(procedures) + len(wampServices)
 	s := &Snapshot{
-		Entries:     make(map[ObjectKey]Entry, total),
-		refinements: map[ObjectKey]*v1alpha1.WampService{},
-		cluster:     client.ObjectKeyFromObject(info.Cluster),
-		egress:      info.Cluster.Spec.Egress,
+		Entries:        make(map[ObjectKey]Entry, total),
+		parentServices: map[ObjectKey]*v1alpha1.WampService{},
+		cluster:        client.ObjectKeyFromObject(info.Cluster),
+		egress:         info.Cluster.Spec.Egress,
 	}
 	s.clusterDocument, s.egressErr = clusterDocument(info)
-	run := compilation{snapshot: s, info: info, known: c.documents, kept: make(map[types.UID]document, total)}
+	run := compilation{snapshot: s, info: info, cached: c.documents, nextCache: make(map[types.UID]document, total)}
 
 	servedRealms := run.addRealms(realms)
 	sortedProcedures := byName(procedures)
@@ -134,14 +134,14 @@ func (c *Compiler) CompileWithServices(info ClusterInfo, realms []v1alpha1.WampR
 		o := run.newItem(procedure, v1alpha1.KindWampProcedure, procedure.Spec.Realm, decisions[procedure], nil)
 		s.add(o)
 		if service := claims.ServiceOf(procedure); service != nil {
-			s.refinements[o.key] = service
+			s.parentServices[o.key] = service
 		}
 	}
 	for _, o := range serviceItems {
 		o.decision = cmp.Or(conflicts[o.uid], o.decision)
 		s.add(o)
 	}
-	c.documents = run.kept
+	c.documents = run.nextCache
 	s.noteRealmLimits(info)
 	s.fitContent()
 	s.fitSecrets()
@@ -154,7 +154,7 @@ type compilation struct {
 	info     ClusterInfo
 	// cached holds the documents of the previous compilation, by object UID. nextCache collects the documents for the next
 	// compilation.
-	known, kept map[types.UID]document
+	cached, nextCache map[types.UID]document
 }
 
 // addRealms accepts or refuses each WampRealm, and returns the accepted ones by spec.realm.
@@ -191,12 +191,12 @@ func (c *compilation) newItem(object client.Object, kind, realm string, decision
 	if !decision.IsTrue() {
 		return o
 	}
-	d, known := c.known[o.uid]
+	d, known := c.cached[o.uid]
 	if !known || d.generation != o.generation || !slices.Equal(d.ungranted, ungranted) {
 		d = newDocument(object, kind)
 		d.ungranted = ungranted
 	}
-	c.kept[o.uid] = d
+	c.nextCache[o.uid] = d
 	o.document = d
 	if err := checkSupported(c.info.Unsupported, object, o); err != nil && o.decision.IsTrue() {
 		o.decision = refusal(ReasonUnsupported, err)
@@ -225,7 +225,7 @@ func byName[T any, P interface {
 }
 
 // setDecision replaces the Accepted condition in the Entry of o, and clears the entry's other results.
-func (s *Snapshot) decide(o *item, decision conditions.State) {
+func (s *Snapshot) setDecision(o *item, decision conditions.State) {
 	entry := s.Entries[o.key]
 	s.Entries[o.key] = Entry{UID: entry.UID, Generation: entry.Generation, Accepted: decision}
 }
@@ -233,13 +233,13 @@ func (s *Snapshot) decide(o *item, decision conditions.State) {
 // assemble computes Content, Parts, PartHashes, the object counts and the document index from s.items. It does not need the
 // Secret values.
 func (s *Snapshot) assemble() {
-	s.written = newWritten(len(s.items))
+	s.documentIndex = newDocumentIndex(len(s.items))
 	s.Realms = 0
 	s.Services = 0
 	s.PartHashes = nil
 	for _, o := range s.items {
 		s.documents[o.key] = o.hash
-		s.refer(o.key, o.references)
+		s.addReferences(o.key, o.references)
 		if o.key.Kind == v1alpha1.KindWampRealm {
 			s.Realms++
 			s.namespaces[o.realm] = o.key.Namespace
@@ -313,7 +313,7 @@ func decideProcedures(info ClusterInfo, procedures []*v1alpha1.WampProcedure, re
 		decision := admitDeclaration(info, p.Namespace, p.Spec.Realm, realms)
 		realm := realms[p.Spec.Realm]
 		if p.Spec.HTTP != nil && realm != nil && p.Namespace != realm.Namespace && info.Admits(p.Namespace).IsTrue() {
-			decision = serviceOfOtherNamespace(realm)
+			decision = httpOutsideRealmNamespace(realm)
 		}
 		decisions[p] = decision
 		key := ProcedureKeyOf(p)

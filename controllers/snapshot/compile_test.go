@@ -324,7 +324,7 @@ func TestBook(t *testing.T) {
 	}
 
 	// Old snapshots are forgotten, the latest never, and one that comes back counts as new.
-	for i := range 3 * remembered {
+	for i := range 3 * maxHistory {
 		a.Generation++
 		a.Spec.Invoke = []v1alpha1.InvocationPolicy{v1alpha1.InvokeFirst, v1alpha1.InvokeLast}[i%2]
 		s := with(a, b)
@@ -333,13 +333,13 @@ func TestBook(t *testing.T) {
 			t.Fatal("the latest snapshot is not remembered")
 		}
 	}
-	for i := range 3 * remembered {
+	for i := range 3 * maxHistory {
 		b.Generation++
 		b.Spec.URI = fmt.Sprintf("com.example.b%d", i)
 		store.Publish(name, with(a, b))
 	}
-	if n := len(store.clusters[name].published); n != remembered || len(store.clusters[name].order) != remembered {
-		t.Errorf("%d snapshots are remembered, want %d", n, remembered)
+	if n := len(store.clusters[name].published); n != maxHistory || len(store.clusters[name].order) != maxHistory {
+		t.Errorf("%d snapshots are remembered, want %d", n, maxHistory)
 	}
 	store.Forget(name)
 	if _, known := store.Entry(name, keyA); known {

@@ -78,12 +78,12 @@ func (s *Snapshot) Resolve(salt string, secrets Secrets) {
 	s.values = digests(secrets)
 	for _, o := range s.items {
 		entry := s.Entries[o.key]
-		entry.DocumentHash = s.document(s.values, o.key)
+		entry.DocumentHash = s.documentHash(s.values, o.key)
 		entry.Document = entry.DocumentHash
 		entry.ResolvedRefs = resolved(o, secrets, s.deniedTargets(o, secrets))
 		s.Entries[o.key] = entry
 	}
-	s.markRefinements()
+	s.recordParentServices()
 }
 
 // credential is a Secret document in the credentials file that routers read. It is written as JSON, which is valid YAML and
@@ -107,7 +107,7 @@ func credentials(salt string, references map[types.NamespacedName][]string, secr
 	for _, name := range sortedNames(references) {
 		data := map[string][]byte{}
 		for _, key := range references[name] {
-			if value, there := secrets[name].Values[key]; there {
+			if value, found := secrets[name].Values[key]; found {
 				data[key] = value
 			}
 		}
@@ -149,24 +149,24 @@ func parseCredentials(content []byte) Secrets {
 }
 
 // valueRef identifies one value in a Secret, by the Secret's name and the data key.
-type place struct {
+type valueRef struct {
 	secret types.NamespacedName
 	key    string
 }
 
 // digests returns the SHA-256 hash of each Secret value, so that changes can be detected without keeping the values.
-func digests(secrets Secrets) map[place][sha256.Size]byte {
-	out := map[place][sha256.Size]byte{}
+func digests(secrets Secrets) map[valueRef][sha256.Size]byte {
+	out := map[valueRef][sha256.Size]byte{}
 	for name, secret := range secrets {
 		for key, value := range secret.Values {
-			out[place{name, key}] = sha256.Sum256(value)
+			out[valueRef{name, key}] = sha256.Sum256(value)
 		}
 	}
 	return out
 }
 
 // maxListedProblems is the most problems that the message of the ResolvedRefs condition lists.
-const listed = 3
+const maxListedProblems = 3
 
 // resolved returns the ResolvedRefs condition of an object. denied holds a sentence for each of its HTTP hosts that
 // spec.egress does not allow.
@@ -180,9 +180,9 @@ func resolved(o *item, secrets Secrets, denied []string) conditions.State {
 	}
 	sentences, logins := slices.Concat(o.ungranted, denied), false
 	for _, r := range o.references {
-		if why, says := r.trouble(secrets[r.secret]); why != "" {
+		if why, message := r.problem(secrets[r.secret]); why != "" {
 			reason, logins = cmp.Or(reason, why), logins || r.consequence == ""
-			sentences = append(sentences, r.affected()+": "+says)
+			sentences = append(sentences, r.affected()+": "+message)
 		}
 	}
 	stale := staleIssuers(o.references, secrets)
@@ -193,8 +193,8 @@ func resolved(o *item, secrets Secrets, denied []string) conditions.State {
 	if len(sentences) == 0 {
 		return conditions.True(ReasonResolved, "All Secrets that this object refers to were found.")
 	}
-	if more := len(sentences) - listed; more > 0 {
-		sentences = append(sentences[:listed], fmt.Sprintf("And %d more are missing.", more))
+	if more := len(sentences) - maxListedProblems; more > 0 {
+		sentences = append(sentences[:maxListedProblems], fmt.Sprintf("And %d more are missing.", more))
 	}
 	if logins {
 		sentences = append(sentences, "Other principals are not affected.")
@@ -226,11 +226,11 @@ func (r reference) affected() string {
 
 // problem returns a reason and a message if the referenced value is missing from secret or is unusable, and otherwise empty
 // strings. The message never contains the value.
-func (r reference) trouble(secret Secret) (reason, says string) {
-	value, there := secret.Values[r.key]
+func (r reference) problem(secret Secret) (reason, message string) {
+	value, found := secret.Values[r.key]
 	value = bytes.TrimSpace(value)
 	switch {
-	case r.fetched() && there:
+	case r.fetched() && found:
 		return "", ""
 	case r.fetched():
 		return ReasonIssuerNotRead, secret.Missing[r.key] + "."
@@ -238,7 +238,7 @@ func (r reference) trouble(secret Secret) (reason, says string) {
 		return secret.Reason, secret.Trouble
 	case secret.Values == nil:
 		return ReasonSecretNotFound, fmt.Sprintf("Secret %s not found: create it with the key %s.", r.secret, r.key)
-	case !there:
+	case !found:
 		return ReasonKeyNotFound, fmt.Sprintf("Secret %s has no key %s: add it.", r.secret, r.key)
 	case len(value) == 0:
 		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s is empty: set its value.", r.key, r.secret)
@@ -246,7 +246,7 @@ func (r reference) trouble(secret Secret) (reason, says string) {
 		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s has a line break or control character: set it to one line.", r.key, r.secret)
 	case r.url && !v1alpha1.ValidTargetURL(string(value)):
 		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s is not an http or https URL without user, password and '#'.", r.key, r.secret)
-	case r.octets && !isKey(value):
+	case r.isSCRAMKey && !isKey(value):
 		return ReasonValueUnusable, fmt.Sprintf("the key %s of Secret %s is not 32 bytes in base64 or hex: set it to the key of RFC 5802.", r.key, r.secret)
 	}
 	return "", ""

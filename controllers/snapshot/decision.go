@@ -51,7 +51,7 @@ func realmNotDeclared(realm string, cluster types.NamespacedName) conditions.Sta
 // httpOutsideRealmNamespace returns the Accepted condition for a WampProcedure with spec.http that is not in its WampRealm's
 // namespace. Such a procedure is refused, because it would receive calls, even those meant for an authenticator, without any
 // permission in the realm.
-func serviceOfOtherNamespace(realm *v1alpha1.WampRealm) conditions.State {
+func httpOutsideRealmNamespace(realm *v1alpha1.WampRealm) conditions.State {
 	return conditions.False(ReasonNamespaceNotAllowed, fmt.Sprintf(
 		"A WampProcedure with spec.http has to be in the namespace of its WampRealm: create it in the namespace %s.", realm.Namespace))
 }

@@ -76,7 +76,7 @@ func newDocument(object client.Object, kind string) document {
 		d.decision = refusal(ReasonTooLarge, fmt.Errorf("it has %d bytes, and the limit is %d: shorten its roles or principals", len(body), maxDocumentBytes))
 	default:
 		d.content, d.hash = append([]byte(separator), body...), hash
-		d.decision.Message += remarkOn(object)
+		d.decision.Message += realmWarnings(object)
 	}
 	return d
 }
@@ -87,7 +87,7 @@ const maxRemarks = 8
 // realmWarnings returns the warnings to append to a WampRealm's Accepted message, or "" for other kinds. They name
 // permission rules that narrow other rules, URIs that look like patterns but are not, and clients for which {authid} does
 // not work.
-func remarkOn(object client.Object) string {
+func realmWarnings(object client.Object) string {
 	realm, ok := object.(*v1alpha1.WampRealm)
 	if !ok {
 		return ""
@@ -146,18 +146,18 @@ func bodyHash(body []byte) string {
 
 // documentIndex summarizes the content of a snapshot: the hash of each object's document, and the Secret values that each
 // object refers to.
-type written struct {
+type documentIndex struct {
 	documents  map[ObjectKey]string
 	references map[ObjectKey][]reference
 	namespaces map[string]string // maps spec.realm to the WampRealm's namespace
 }
 
-func newWritten(documents int) written {
-	return written{documents: make(map[ObjectKey]string, documents), references: map[ObjectKey][]reference{}, namespaces: map[string]string{}}
+func newDocumentIndex(documents int) documentIndex {
+	return documentIndex{documents: make(map[ObjectKey]string, documents), references: map[ObjectKey][]reference{}, namespaces: map[string]string{}}
 }
 
 // addReferences records the Secret values that the object key refers to.
-func (w written) refer(key ObjectKey, refs []reference) {
+func (w documentIndex) addReferences(key ObjectKey, refs []reference) {
 	if len(refs) > 0 {
 		w.references[key] = refs
 	}
@@ -165,14 +165,14 @@ func (w written) refer(key ObjectKey, refs []reference) {
 
 // documentHash returns a hash of the document of the object key, combined with the digests in values of the Secret values
 // that it refers to. It returns "" if the snapshot lacks the object.
-func (w written) document(values map[place][sha256.Size]byte, key ObjectKey) string {
+func (w documentIndex) documentHash(values map[valueRef][sha256.Size]byte, key ObjectKey) string {
 	hash, refs := w.documents[key], w.references[key]
 	if hash == "" || len(refs) == 0 {
 		return hash
 	}
 	all := sha256.New()
 	for _, r := range refs {
-		if digest, there := values[place{r.secret, r.key}]; there {
+		if digest, found := values[valueRef{r.secret, r.key}]; found {
 			all.Write([]byte{1})
 			all.Write(digest[:])
 		} else {
@@ -184,9 +184,9 @@ func (w written) document(values map[place][sha256.Size]byte, key ObjectKey) str
 
 // parse builds the documentIndex of a published snapshot. It skips malformed documents, whose objects are then treated as
 // not served.
-func parse(content []byte) written {
+func parse(content []byte) documentIndex {
 	parts := bytes.Split(append([]byte("\n"), optional.Reveal(content)...), []byte("\n"+separator))
-	out := newWritten(len(parts))
+	out := newDocumentIndex(len(parts))
 	for i, body := range parts[1:] {
 		if i < len(parts)-2 {
 			body = append(body[:len(body):len(body)], '\n') // restore the newline that Split removed
@@ -200,10 +200,10 @@ func parse(content []byte) written {
 		realm, procedure := &v1alpha1.WampRealm{}, &v1alpha1.WampProcedure{}
 		switch {
 		case key.Kind == v1alpha1.KindWampRealm && yaml.Unmarshal(body, realm) == nil:
-			out.refer(key, references(realm))
+			out.addReferences(key, references(realm))
 			out.namespaces[realm.Spec.Realm] = realm.Namespace
 		case key.Kind == v1alpha1.KindWampProcedure && yaml.Unmarshal(body, procedure) == nil:
-			out.refer(key, targetReferences(procedure.Namespace, serviceTargets(procedure)))
+			out.addReferences(key, targetReferences(procedure.Namespace, serviceTargets(procedure)))
 		}
 	}
 	return out

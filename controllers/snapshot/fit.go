@@ -28,7 +28,7 @@ func (s *Snapshot) fitCredentials(salt string, secrets Secrets) {
 	if s.Credentials = credentials(salt, s.References(), secrets); len(s.Credentials) <= MaxBytes {
 		return
 	}
-	size := func(o *item, counted map[place]bool) int { return credentialBytes(o, secrets, counted) }
+	size := func(o *item, counted map[valueRef]bool) int { return credentialBytes(o, secrets, counted) }
 	s.shedLargest("bytes of values of Secrets and keys of issuers", MaxBytes, size, func(kept []*item) bool {
 		return len(credentials(salt, secretKeys(kept), secrets)) <= MaxBytes
 	})
@@ -46,10 +46,10 @@ func (s *Snapshot) fitSecrets() {
 	if fits(s.items) {
 		return
 	}
-	s.shedLargest("Secrets", maxSecrets, func(o *item, counted map[place]bool) int {
+	s.shedLargest("Secrets", maxSecrets, func(o *item, counted map[valueRef]bool) int {
 		before := len(counted)
 		for _, r := range o.references {
-			counted[place{secret: r.secret}] = true
+			counted[valueRef{secret: r.secret}] = true
 		}
 		return len(counted) - before
 	}, fits)
@@ -57,17 +57,17 @@ func (s *Snapshot) fitSecrets() {
 
 // shedLargest is like shed, but refuses the largest objects first, and allows for objects that share Secrets or their
 // values. size must return an object's usage without the entries in counted, and add the object's entries to counted.
-func (s *Snapshot) shedLargest(what string, limit int, size func(o *item, counted map[place]bool) int, fits func(kept []*item) bool) {
+func (s *Snapshot) shedLargest(unit string, limit int, size func(o *item, counted map[valueRef]bool) int, fits func(kept []*item) bool) {
 	alone := map[*item]int{}
 	var smallestFirst []*item
 	for _, o := range s.items {
-		if alone[o] = size(o, map[place]bool{}); alone[o] > 0 {
+		if alone[o] = size(o, map[valueRef]bool{}); alone[o] > 0 {
 			smallestFirst = append(smallestFirst, o)
 		}
 	}
 	slices.SortStableFunc(smallestFirst, func(a, b *item) int { return cmp.Or(alone[a]-alone[b], a.created.Compare(b.created)) })
-	counted := map[place]bool{}
-	s.shed(what, limit, smallestFirst, func(o *item) int { return size(o, counted) }, fits)
+	counted := map[valueRef]bool{}
+	s.shed(unit, limit, smallestFirst, func(o *item) int { return size(o, counted) }, fits)
 }
 
 // secretOverhead is the number of bytes that each Secret adds to the credentials file, apart from its namespace, name and
@@ -76,17 +76,17 @@ const secretOverhead = 88
 
 // credentialBytes estimates how many bytes o adds to the credentials file. It skips the Secrets and values in counted, and
 // adds the others to counted.
-func credentialBytes(o *item, secrets Secrets, counted map[place]bool) (size int) {
-	add := func(p place, bytes int) {
+func credentialBytes(o *item, secrets Secrets, counted map[valueRef]bool) (size int) {
+	add := func(p valueRef, bytes int) {
 		if !counted[p] {
 			counted[p] = true
 			size += bytes
 		}
 	}
 	for _, r := range o.references {
-		if value, there := secrets[r.secret].Values[r.key]; there {
-			add(place{secret: r.secret}, secretOverhead+len(r.secret.String()))
-			add(place{r.secret, r.key}, len(`"":"",`)+len(r.key)+base64.StdEncoding.EncodedLen(len(value)))
+		if value, found := secrets[r.secret].Values[r.key]; found {
+			add(valueRef{secret: r.secret}, secretOverhead+len(r.secret.String()))
+			add(valueRef{r.secret, r.key}, len(`"":"",`)+len(r.key)+base64.StdEncoding.EncodedLen(len(value)))
 		}
 	}
 	return size
@@ -95,7 +95,7 @@ func credentialBytes(o *item, secrets Secrets, counted map[place]bool) (size int
 // shed refuses candidates until fits accepts the remaining objects. Each time it refuses the last candidate of the namespace
 // with the highest usage. So a namespace can use the capacity that others leave, and loses nothing while another namespace
 // uses more.
-func (s *Snapshot) shed(what string, limit int, candidates []*item, size func(*item) int, fits func(kept []*item) bool) {
+func (s *Snapshot) shed(unit string, limit int, candidates []*item, size func(*item) int, fits func(kept []*item) bool) {
 	used := map[string]int{}
 	level := map[*item]int{} // the namespace's cumulative usage up to and including each object
 	for _, o := range candidates {
@@ -110,12 +110,12 @@ func (s *Snapshot) shed(what string, limit int, candidates []*item, size func(*i
 	})]
 	kept, orphans := without(s.items, refused)
 	for _, o := range refused {
-		s.decide(o, refusal(ReasonTooLarge, fmt.Errorf(
+		s.setDecision(o, refusal(ReasonTooLarge, fmt.Errorf(
 			"with it this namespace has %d %s, and all namespaces of the WampCluster share %d: reduce them, or use another WampCluster",
-			level[o], what, limit)))
+			level[o], unit, limit)))
 	}
 	for _, o := range orphans {
-		s.decide(o, realmNotDeclared(o.realm, s.cluster))
+		s.setDecision(o, realmNotDeclared(o.realm, s.cluster))
 	}
 	s.items = kept
 	s.assemble()

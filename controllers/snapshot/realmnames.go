@@ -31,8 +31,8 @@ func (st *Store) ReleaseRealms(cluster types.NamespacedName, hashes []string) bo
 	before := len(p.namespaces)
 	maps.DeleteFunc(p.namespaces, func(realm, _ string) bool {
 		has := func(c contents) bool {
-			_, there := c.namespaces[realm]
-			return there
+			_, found := c.namespaces[realm]
+			return found
 		}
 		return !has(p.last.contents) && !slices.ContainsFunc(hashes, func(hash string) bool {
 			served, known := p.published[hash]

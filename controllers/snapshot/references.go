@@ -17,7 +17,7 @@ type reference struct {
 	// authid and method are the principal and the authentication method that need the value, for messages.
 	authid, method string
 	// isSCRAMKey is true if the value must be a SCRAM key: 32 bytes in base64 or hex.
-	octets bool
+	isSCRAMKey bool
 	// issuer is the URL of a token issuer if the value holds that issuer's public keys. It is empty for other values.
 	issuer string
 	// source says where to fetch the issuer's keys, if the user has not provided them in a Secret.
@@ -40,10 +40,10 @@ func (r reference) fetched() bool { return r.secret.Name == v1alpha1.IssuerKeysN
 func references(realm *v1alpha1.WampRealm) (refs []reference) {
 	for i := range realm.Spec.Principals {
 		p := &realm.Spec.Principals[i]
-		add := func(ref v1alpha1.SecretKeyReference, method string, octets bool) {
+		add := func(ref v1alpha1.SecretKeyReference, method string, isSCRAMKey bool) {
 			refs = append(refs, reference{
 				secret: types.NamespacedName{Namespace: realm.Namespace, Name: ref.Name},
-				key:    ref.Key, authid: p.AuthID, method: method, octets: octets,
+				key:    ref.Key, authid: p.AuthID, method: method, isSCRAMKey: isSCRAMKey,
 			})
 		}
 		if c := p.Ticket; c != nil {
@@ -67,9 +67,9 @@ func references(realm *v1alpha1.WampRealm) (refs []reference) {
 	}
 	for i := range realm.Spec.Tokens {
 		t := &realm.Spec.Tokens[i]
-		place := t.KeysPlace()
+		keysRef := t.KeysPlace()
 		refs = append(refs, reference{
-			secret: types.NamespacedName{Namespace: realm.Namespace, Name: place.Name}, key: place.Key, issuer: t.Issuer,
+			secret: types.NamespacedName{Namespace: realm.Namespace, Name: keysRef.Name}, key: keysRef.Key, issuer: t.Issuer,
 			source: IssuerSource{t.Issuer, t.CertificateAuthority, t.DiscoveryURL},
 		})
 	}

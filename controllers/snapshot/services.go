@@ -70,8 +70,8 @@ func serviceConflict(found *services.Conflict) conditions.State {
 
 // recordParentServices fills in the service fields in the Entry of each accepted procedure that belongs to an accepted
 // WampService.
-func (s *Snapshot) markRefinements() {
-	for key, service := range s.refinements {
+func (s *Snapshot) recordParentServices() {
+	for key, service := range s.parentServices {
 		entry := s.Entries[key]
 		if !entry.Accepted.IsTrue() || !s.Entries[ServiceKey(client.ObjectKeyFromObject(service))].Accepted.IsTrue() {
 			continue

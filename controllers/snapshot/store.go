@@ -14,7 +14,7 @@ import (
 )
 
 // maxHistory is how many published snapshots are kept per cluster, to determine which objects a lagging router serves.
-const remembered = 8
+const maxHistory = 8
 
 // Store holds, for each WampCluster, the latest compilation results and the recently published snapshots. The WampCluster
 // reconciler writes to it, and the reconcilers of realms, procedures and services read from it. It is safe for concurrent
@@ -38,7 +38,7 @@ type history struct {
 	// snapshots until ReleaseRealms removes their realms.
 	namespaces map[string]string
 	// writes counts how often a changed snapshot was written to the ConfigMaps.
-	written uint64
+	writes uint64
 }
 
 // files holds the files that routers mount for one snapshot: its parts and its credentials.
@@ -50,11 +50,13 @@ type files struct {
 
 // contents summarizes a published snapshot by the hashes of its documents and the digests of its Secret values.
 type contents struct {
-	written
-	values map[place][sha256.Size]byte
+	documentIndex
+	values map[valueRef][sha256.Size]byte
 }
 
-func (p contents) document(key ObjectKey) string { return p.written.document(p.values, key) }
+func (p contents) objectHash(key ObjectKey) string {
+	return p.documentIndex.documentHash(p.values, key)
+}
 
 // NewStore returns an empty Store.
 func NewStore() *Store { return &Store{clusters: map[types.NamespacedName]*history{}} }
@@ -102,7 +104,7 @@ func (st *Store) decide(cluster types.NamespacedName, s *Snapshot) ([]ObjectKey,
 
 // Publish records s as the latest snapshot that is sent to the routers of cluster. It does not write the ConfigMaps.
 func (st *Store) Publish(cluster types.NamespacedName, s *Snapshot) {
-	st.record(cluster, files{s.Parts, s.Credentials, contents{s.written, s.values}})
+	st.record(cluster, files{s.Parts, s.Credentials, contents{s.documentIndex, s.values}})
 }
 
 // Recall records the snapshot that an earlier operator process published and that the routers still serve. An unchanged
@@ -133,8 +135,8 @@ func (st *Store) record(cluster types.NamespacedName, next files) {
 	p := st.history(cluster)
 	last := p.last
 	if len(p.order) > 0 && !slices.EqualFunc(last.parts, next.parts, bytes.Equal) && !bytes.Equal(last.credentials, next.credentials) {
-		p.add(files{last.parts, next.credentials, contents{last.written, next.values}})
-		p.add(files{next.parts, last.credentials, contents{next.written, last.values}})
+		p.add(files{last.parts, next.credentials, contents{last.documentIndex, next.values}})
+		p.add(files{next.parts, last.credentials, contents{next.documentIndex, last.values}})
 	}
 	p.add(next)
 	p.last = next
@@ -148,7 +150,7 @@ func (p *history) add(next files) {
 	}
 	p.published[hash] = next.contents
 	p.order = append(p.order, hash)
-	for len(p.order) > remembered {
+	for len(p.order) > maxHistory {
 		delete(p.published, p.order[0])
 		p.order = p.order[1:]
 	}
@@ -166,7 +168,7 @@ func (st *Store) Published(cluster types.NamespacedName, s *Snapshot) bool {
 func (st *Store) Wrote(cluster types.NamespacedName) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	st.history(cluster).written++
+	st.history(cluster).writes++
 }
 
 // Size describes a cluster's published snapshot, for metrics.
@@ -185,7 +187,7 @@ func (st *Store) Size(cluster types.NamespacedName) (Size, bool) {
 	if p == nil || len(p.order) == 0 {
 		return Size{}, false
 	}
-	size := Size{Parts: len(p.last.parts), Written: p.written}
+	size := Size{Parts: len(p.last.parts), Written: p.writes}
 	for _, part := range p.last.parts {
 		size.Bytes += len(part)
 	}
@@ -227,7 +229,7 @@ func (st *Store) Serves(cluster types.NamespacedName, hash string, key ObjectKey
 	st.mu.RLock()
 	defer st.mu.RUnlock()
 	p := st.clusters[cluster]
-	return p != nil && document != "" && p.published[hash].document(key) == document
+	return p != nil && document != "" && p.published[hash].objectHash(key) == document
 }
 
 // Behind returns the objects of the latest published snapshot that are missing or different in the snapshot with the given
@@ -246,7 +248,7 @@ func (st *Store) Behind(cluster types.NamespacedName, hash string) []ObjectKey {
 	have, want := p.published[hash], p.published[latest]
 	changed := map[ObjectKey]struct{}{}
 	for key := range want.documents {
-		if have.document(key) != want.document(key) {
+		if have.objectHash(key) != want.objectHash(key) {
 			changed[key] = struct{}{}
 		}
 	}

@@ -25,7 +25,7 @@ func TestHTTPServices(t *testing.T) {
 	if got := s.Entries[key(v1alpha1.KindWampProcedure, "shop", "own")].ResolvedRefs; got.Reason != ReasonValueUnusable {
 		t.Errorf("a header of two lines: %+v", got)
 	}
-	if recalled := parse(s.Content); len(s.references) != 1 || !reflect.DeepEqual(recalled, s.written) {
-		t.Errorf("a restarted operator reads %+v, want %+v", recalled, s.written)
+	if recalled := parse(s.Content); len(s.references) != 1 || !reflect.DeepEqual(recalled, s.documentIndex) {
+		t.Errorf("a restarted operator reads %+v, want %+v", recalled, s.documentIndex)
 	}
 }

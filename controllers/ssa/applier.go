@@ -55,7 +55,7 @@ type Applier struct {
 	Live client.Reader
 
 	mu      sync.Mutex
-	applied map[objectKey]application
+	applied map[objectKey]applyRecord
 }
 
 type objectKey struct {
@@ -65,7 +65,7 @@ type objectKey struct {
 
 // applyRecord holds the hash of the last applied configuration of an object, and the resulting resourceVersion. While both
 // are unchanged, the object need not be applied again.
-type application struct {
+type applyRecord struct {
 	owner   types.UID
 	desired [sha256.Size]byte
 	version string
@@ -83,7 +83,7 @@ func (a *Applier) Apply(ctx context.Context, owner client.Object, desired Object
 	if err != nil {
 		return fmt.Errorf("marshalling %s %s: %w", key.kind, key.name, err)
 	}
-	next := application{owner: owner.GetUID(), desired: sha256.Sum256(data)}
+	next := applyRecord{owner: owner.GetUID(), desired: sha256.Sum256(data)}
 
 	exists := true
 	err = a.Client.Get(ctx, key.name, current)
@@ -93,7 +93,7 @@ func (a *Applier) Apply(ctx context.Context, owner client.Object, desired Object
 			return err
 		}
 		next.version = current.GetResourceVersion()
-		if a.remembered(key) == next {
+		if a.loadRecord(key) == next {
 			return nil
 		}
 	case apierrors.IsNotFound(err):
@@ -122,7 +122,7 @@ func (a *Applier) Apply(ctx context.Context, owner client.Object, desired Object
 	if next.version, err = resourceVersion(desired); err != nil {
 		return err
 	}
-	a.remember(key, next)
+	a.storeRecord(key, next)
 	return nil
 }
 
@@ -171,24 +171,24 @@ func Refused(err error) error {
 func (a *Applier) Forget(owner types.UID) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for key, application := range a.applied {
-		if application.owner == owner {
+	for key, record := range a.applied {
+		if record.owner == owner {
 			delete(a.applied, key)
 		}
 	}
 }
 
-func (a *Applier) remembered(key objectKey) application {
+func (a *Applier) loadRecord(key objectKey) applyRecord {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.applied[key]
 }
 
-func (a *Applier) remember(key objectKey, next application) {
+func (a *Applier) storeRecord(key objectKey, next applyRecord) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.applied == nil {
-		a.applied = map[objectKey]application{}
+		a.applied = map[objectKey]applyRecord{}
 	}
 	a.applied[key] = next
 }

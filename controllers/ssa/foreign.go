@@ -40,7 +40,7 @@ type Foreign struct {
 
 	mu      sync.Mutex
 	missing map[schema.GroupVersionKind]time.Time
-	seen    map[foreignKey]sighting
+	applied map[foreignKey]lastApplied
 }
 
 type foreignKey struct {
@@ -50,7 +50,7 @@ type foreignKey struct {
 
 // lastApplied records the last Apply or Remove of an object: the hash of the desired state, the object that the API server
 // returned, and the time. After a Remove, desired is zero.
-type sighting struct {
+type lastApplied struct {
 	owner   types.UID
 	desired [sha256.Size]byte
 	object  *unstructured.Unstructured
@@ -59,7 +59,7 @@ type sighting struct {
 
 // unknownHash is stored as lastApplied.desired while the outcome of a write is unknown. It matches no object's hash, so the
 // next call does not skip its request.
-var unsure = sha256.Sum256(nil)
+var unknownHash = sha256.Sum256(nil)
 
 // Apply applies desired, an object that owner controls, and returns the stored object with its status. If desired is
 // unchanged, the result may be cached for up to maxAge. Apply returns a *KindMissingError if the CRD is not installed, and a
@@ -70,13 +70,13 @@ func (f *Foreign) Apply(ctx context.Context, owner client.Object, desired *unstr
 	if err != nil {
 		return nil, fmt.Errorf("marshalling %s %s: %w", key.kind.Kind, key.name, err)
 	}
-	next := sighting{owner: owner.GetUID(), desired: sha256.Sum256(data), at: f.Now()}
-	last := f.remembered(key)
+	next := lastApplied{owner: owner.GetUID(), desired: sha256.Sum256(data), at: f.Now()}
+	last := f.loadRecord(key)
 	same := last.owner == next.owner && last.desired == next.desired
 	if same && next.at.Sub(last.at) < maxAge {
 		return last.object, nil
 	}
-	if err := f.known(key.kind); err != nil {
+	if err := f.checkInstalled(key.kind); err != nil {
 		return nil, err
 	}
 	current, err := f.read(ctx, key)
@@ -91,17 +91,17 @@ func (f *Foreign) Apply(ctx context.Context, owner client.Object, desired *unstr
 	if !same || current == nil || current.GetResourceVersion() != last.object.GetResourceVersion() {
 		current = desired.DeepCopy()
 		// A write that returns an error may still have been stored.
-		f.remember(key, sighting{owner: next.owner, at: next.at, desired: unsure})
+		f.storeRecord(key, lastApplied{owner: next.owner, at: next.at, desired: unknownHash})
 		err := f.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(current), client.FieldOwner(FieldOwner), client.ForceOwnership)
 		if apierrors.IsNotFound(err) {
-			return nil, f.lacks(key.kind) // an apply creates a missing object, so NotFound means that the CRD is gone
+			return nil, f.markMissing(key.kind) // an apply creates a missing object, so NotFound means that the CRD is gone
 		}
 		if err != nil {
 			return nil, fmt.Errorf("applying %s %s: %w", key.kind.Kind, key.name, err)
 		}
 	}
 	next.object = current
-	f.remember(key, next)
+	f.storeRecord(key, next)
 	return current, nil
 }
 
@@ -109,10 +109,10 @@ func (f *Foreign) Apply(ctx context.Context, owner client.Object, desired *unstr
 // operator would recreate the object.
 func (f *Foreign) Remove(ctx context.Context, owner client.Object, kind schema.GroupVersionKind, name types.NamespacedName) error {
 	key := foreignKey{kind: kind, name: name}
-	if last := f.remembered(key); last.owner == owner.GetUID() && last.desired == [sha256.Size]byte{} {
+	if last := f.loadRecord(key); last.owner == owner.GetUID() && last.desired == [sha256.Size]byte{} {
 		return nil
 	}
-	if err := f.known(kind); err != nil {
+	if err := f.checkInstalled(kind); err != nil {
 		return err
 	}
 	current, err := f.read(ctx, key)
@@ -124,7 +124,7 @@ func (f *Foreign) Remove(ctx context.Context, owner client.Object, kind schema.G
 			return err
 		}
 	}
-	f.remember(key, sighting{owner: owner.GetUID(), at: f.Now()})
+	f.storeRecord(key, lastApplied{owner: owner.GetUID(), at: f.Now()})
 	return nil
 }
 
@@ -132,15 +132,15 @@ func (f *Foreign) Remove(ctx context.Context, owner client.Object, kind schema.G
 func (f *Foreign) Forget(owner types.UID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for key, s := range f.seen {
+	for key, s := range f.applied {
 		if s.owner == owner {
-			delete(f.seen, key)
+			delete(f.applied, key)
 		}
 	}
 }
 
 // checkInstalled returns a *KindMissingError if the API server does not serve kind. That result is cached for f.Every.
-func (f *Foreign) known(kind schema.GroupVersionKind) error {
+func (f *Foreign) checkInstalled(kind schema.GroupVersionKind) error {
 	f.mu.Lock()
 	since, missing := f.missing[kind]
 	f.mu.Unlock()
@@ -150,23 +150,23 @@ func (f *Foreign) known(kind schema.GroupVersionKind) error {
 	_, err := f.Client.RESTMapper().RESTMapping(kind.GroupKind(), kind.Version)
 	switch {
 	case meta.IsNoMatchError(err):
-		return f.lacks(kind)
+		return f.markMissing(kind)
 	case err != nil:
 		return fmt.Errorf("discovering the kind %s of %s: %w", kind.Kind, kind.GroupVersion(), err)
 	}
 	return nil
 }
 
-func (f *Foreign) lacks(kind schema.GroupVersionKind) error {
+func (f *Foreign) markMissing(kind schema.GroupVersionKind) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.missing == nil {
 		f.missing = map[schema.GroupVersionKind]time.Time{}
 	}
 	f.missing[kind] = f.Now()
-	for key := range f.seen {
+	for key := range f.applied {
 		if key.kind == kind {
-			delete(f.seen, key) // deleting a CRD deletes its objects
+			delete(f.applied, key) // deleting a CRD deletes its objects
 		}
 	}
 	return &KindMissingError{Kind: kind, Again: f.Every}
@@ -180,25 +180,25 @@ func (f *Foreign) read(ctx context.Context, key foreignKey) (*unstructured.Unstr
 	case apierrors.IsNotFound(err):
 		return nil, nil
 	case meta.IsNoMatchError(err):
-		return nil, f.lacks(key.kind)
+		return nil, f.markMissing(key.kind)
 	case err != nil:
 		return nil, fmt.Errorf("reading %s %s: %w", key.kind.Kind, key.name, err)
 	}
 	return object, nil
 }
 
-func (f *Foreign) remembered(key foreignKey) sighting {
+func (f *Foreign) loadRecord(key foreignKey) lastApplied {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.seen[key]
+	return f.applied[key]
 }
 
-func (f *Foreign) remember(key foreignKey, s sighting) {
+func (f *Foreign) storeRecord(key foreignKey, s lastApplied) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.seen == nil {
-		f.seen = map[foreignKey]sighting{}
+	if f.applied == nil {
+		f.applied = map[foreignKey]lastApplied{}
 	}
-	f.seen[key] = s
+	f.applied[key] = s
 	delete(f.missing, key.kind)
 }

@@ -108,7 +108,7 @@ func binary(binDir, source, version, arch string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags="+strings.TrimSpace("-s -w "+stamp(version)), "-o", bin, ".")
+	cmd := exec.Command("go", "build", "-trimpath", "-ldflags="+strings.TrimSpace("-s -w "+versionFlag(version)), "-o", bin, ".")
 	cmd.Dir = abs
 	// GOGC trades the compiler's memory for processor time.
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch, "GOGC=400")
@@ -120,7 +120,7 @@ func binary(binDir, source, version, arch string) (string, error) {
 }
 
 // versionFlag returns the linker flag that sets main.version, or "" if version is empty.
-func stamp(version string) string {
+func versionFlag(version string) string {
 	if version == "" {
 		return ""
 	}

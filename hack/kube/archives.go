@@ -38,8 +38,8 @@ type archiveSource struct {
 	kubeMinor   string
 	helmVersion string
 	// stallTimeout is how long a download may make no progress.
-	patience time.Duration
-	dir      string
+	stallTimeout time.Duration
+	dir          string
 }
 
 func newArchiveSource(l layout, kubeVersion, helmVersion string) *archiveSource {
@@ -48,7 +48,7 @@ func newArchiveSource(l layout, kubeVersion, helmVersion string) *archiveSource 
 		helmSite:     "https://get.helm.sh",
 		kubeMinor:    strings.TrimSuffix(kubeVersion, path.Ext(kubeVersion)),
 		helmVersion:  helmVersion,
-		patience:     5 * time.Second,
+		stallTimeout: 5 * time.Second,
 		dir:          filepath.Join(l.Cache, "archives"),
 	}
 }
@@ -133,7 +133,7 @@ func (a *archiveSource) fetchHelm() error {
 
 // install downloads an archive, verifies it, and unpacks the named programs into the cache.
 func (a *archiveSource) install(url string, digest hash.Hash, checksum string, names []string) error {
-	say("downloading %s", url)
+	logProgress("downloading %s", url)
 	archive, err := a.download(url)
 	if err != nil {
 		return err
@@ -199,8 +199,8 @@ func writeProgram(name string, content io.Reader) error {
 func (a *archiveSource) download(url string) ([]byte, error) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
-	silence := time.AfterFunc(a.patience, func() { cancel(fmt.Errorf("no data for %v", a.patience)) })
-	defer silence.Stop()
+	stallTimer := time.AfterFunc(a.stallTimeout, func() { cancel(fmt.Errorf("no data for %v", a.stallTimeout)) })
+	defer stallTimer.Stop()
 
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -216,7 +216,7 @@ func (a *archiveSource) download(url string) ([]byte, error) {
 	}
 	var content bytes.Buffer
 	for {
-		silence.Reset(a.patience)
+		stallTimer.Reset(a.stallTimeout)
 		_, err := io.CopyN(&content, response.Body, 16<<10)
 		if errors.Is(err, io.EOF) {
 			return content.Bytes(), nil

@@ -206,7 +206,7 @@ func (g group) build(l layout, dir string, names []string) error {
 	for _, name := range names {
 		args = append(args, g.Bins[name])
 	}
-	say("building %s %s: %s", g.Dir, version, strings.Join(names, " "))
+	logProgress("building %s %s: %s", g.Dir, version, strings.Join(names, " "))
 	if err := g.runBuild(src, args); err != nil {
 		return err
 	}
@@ -258,7 +258,7 @@ func (g group) runBuild(src string, args []string) error {
 			case <-stop:
 				return
 			case <-tick.C:
-				say("  %s: %d modules fetched, %d packages compiled, %.0f s", g.Dir, downloads.Load(), packages.Load(), time.Since(start).Seconds())
+				logProgress("  %s: %d modules fetched, %d packages compiled, %.0f s", g.Dir, downloads.Load(), packages.Load(), time.Since(start).Seconds())
 			}
 		}
 	}()
@@ -283,7 +283,7 @@ func (g group) runBuild(src string, args []string) error {
 	if err != nil {
 		return fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, problems.String())
 	}
-	say("  %s: done in %.0f s", g.Dir, time.Since(start).Seconds())
+	logProgress("  %s: done in %.0f s", g.Dir, time.Since(start).Seconds())
 	return nil
 }
 
@@ -310,7 +310,7 @@ func lockFile(path, waitingFor string) (unlock func(), err error) {
 		return nil, err
 	}
 	if syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
-		say("waiting for %s", waitingFor)
+		logProgress("waiting for %s", waitingFor)
 		if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
 			_ = f.Close()
 			return nil, fmt.Errorf("locking %s: %w", path, err)

@@ -18,7 +18,7 @@ type component struct {
 	Probe probe    // the readiness check
 
 	// OnReady is a command that runs each time the component becomes ready, before its dependents start.
-	Once []string
+	OnReady []string
 }
 
 // probe is a readiness check. It succeeds if URL answers with status 200, or if the Unix socket accepts a connection.
@@ -100,8 +100,8 @@ func components(l layout, bin string, list []node) []component {
 				"--service-account-signing-key-file="+l.Pki("service-account.key"),
 				"--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction",
 				"--allow-privileged=true", "--profiling=false"),
-			Probe: probe{URL: "https://127.0.0.1:" + apiPort + "/readyz"},
-			Once:  prog("kubectl", append(kubectlFlags(l), "apply", "-f", l.Conf("addons.yaml"))...),
+			Probe:   probe{URL: "https://127.0.0.1:" + apiPort + "/readyz"},
+			OnReady: prog("kubectl", append(kubectlFlags(l), "apply", "-f", l.Conf("addons.yaml"))...),
 		},
 		{
 			Name:  "kube-controller-manager",
@@ -142,11 +142,11 @@ func components(l layout, bin string, list []node) []component {
 		proxy := n.component("kube-proxy")
 		all = append(all,
 			component{
-				Name:  runtime,
-				NetNS: n.NetNS(),
-				Args:  prog("containerd", "--config="+l.Conf(runtime+".toml"), "--log-level=warn"),
-				Probe: probe{Socket: n.Containerd()},
-				Once:  ctr(bin, n, "images", "import", "--local", l.path("pause.tar")),
+				Name:    runtime,
+				NetNS:   n.NetNS(),
+				Args:    prog("containerd", "--config="+l.Conf(runtime+".toml"), "--log-level=warn"),
+				Probe:   probe{Socket: n.Containerd()},
+				OnReady: ctr(bin, n, "images", "import", "--local", l.path("pause.tar")),
 			},
 			component{
 				Name:  kubelet,

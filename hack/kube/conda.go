@@ -93,7 +93,7 @@ func (c *condaSource) fetch([]string) error {
 	if err := os.RemoveAll(c.prefix); err != nil {
 		return err
 	}
-	say("installing %s from conda-forge", c.title)
+	logProgress("installing %s from conda-forge", c.title)
 	ctx, cancel := context.WithTimeout(context.Background(), condaTimeout)
 	defer cancel()
 	args := []string{"create", "--yes", "--quiet", "--prefix", c.prefix, "--override-channels", "--channel", "conda-forge"}

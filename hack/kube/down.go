@@ -30,7 +30,7 @@ var mountEscapes = strings.NewReplacer(" ", `\040`, "\t", `\011`, "\n", `\012`, 
 // must hold cluster.lock.
 func remove(l layout) error {
 	if pid := sandboxPID(l); pid != 0 {
-		say("ending the sandbox, process %d", pid)
+		logProgress("ending the sandbox, process %d", pid)
 		// Killing PID 1 of a namespace kills all its other processes before PID 1 disappears. The kernel then releases the
 		// mounts and the network.
 		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
@@ -43,8 +43,8 @@ func remove(l layout) error {
 		}
 	}
 	// The veth pair and the cgroups have machine-wide names, so they may belong to a cluster with another run directory.
-	if owner, there := linkOwner(); there && owner != l.Run() {
-		say("a cluster whose files are in %s is running: it stays", owner)
+	if owner, exists := linkOwner(); exists && owner != l.Run() {
+		logProgress("a cluster whose files are in %s is running: it stays", owner)
 	} else {
 		if err := removeLink(); err != nil {
 			return err
@@ -83,11 +83,11 @@ func checkNoMounts(dir string) error {
 // removeLink deletes the veth pair between the host and the cluster. The kernel would delete it with the cluster's network
 // namespace, but possibly only after a delay.
 func removeLink() error {
-	if _, there := linkOwner(); !there {
+	if _, exists := linkOwner(); !exists {
 		return nil
 	}
 	err := run("ip", "link", "del", hostLink)
-	if _, there := linkOwner(); !there {
+	if _, exists := linkOwner(); !exists {
 		return nil // deleted, by the command or by the kernel
 	}
 	return err

@@ -22,7 +22,7 @@ var hostPrograms = []struct{ program, pkg string }{
 }
 
 // errUnsupportedHost causes exit status 3, from which `make demo` learns that this machine cannot run a cluster.
-var errUnfitHost = errors.New("this machine cannot run the development cluster")
+var errUnsupportedHost = errors.New("this machine cannot run the development cluster")
 
 // prepareHost checks that this machine can run a cluster, and installs what is missing.
 func prepareHost(l layout) error {
@@ -77,14 +77,14 @@ func hostPID(sandbox, inside int) int {
 		// NSpid lists the process's ID in each nested PID namespace: the host's, the cluster's and, for a container, the
 		// pod's.
 		ids := statusField(pid, "NSpid:")
-		if len(ids) > 1 && ids[1] == strconv.Itoa(inside) && descends(pid, sandbox) {
+		if len(ids) > 1 && ids[1] == strconv.Itoa(inside) && isDescendant(pid, sandbox) {
 			return pid
 		}
 	}
 	return 0
 }
 
-func descends(pid, ancestor int) bool {
+func isDescendant(pid, ancestor int) bool {
 	for pid > 1 && pid != ancestor {
 		parent := statusField(pid, "PPid:")
 		if len(parent) == 0 {

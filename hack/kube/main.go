@@ -37,7 +37,7 @@ const usage = `usage: kube COMMAND
 func main() {
 	if err := command(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "kube:", err)
-		if errors.Is(err, errUnfitHost) {
+		if errors.Is(err, errUnsupportedHost) {
 			os.Exit(3)
 		}
 		os.Exit(1)
@@ -73,11 +73,11 @@ func command(args []string) error {
 		flags := flag.NewFlagSet("up", flag.ExitOnError)
 		count := flags.Int("nodes", 1, "number of nodes, 1 to 9")
 		ipv6 := flags.Bool("ipv6", false, "IPv6 comes first: pods and Services that ask for no family have that one")
-		answers := flags.String("dns", "", "how DNS keeps its answers: fresh, the default of a new cluster; cached, for 30 s, also that a name does not exist; or node-local, with a cache on each node besides")
+		dnsFlag := flags.String("dns", "", "how DNS keeps its answers: fresh, the default of a new cluster; cached, for 30 s, also that a name does not exist; or node-local, with a cache on each node besides")
 		_ = flags.Parse(args)
 		dns := dnsKind("")
-		if *answers != "" {
-			if dns, err = parseDNS(*answers); err != nil {
+		if *dnsFlag != "" {
+			if dns, err = parseDNS(*dnsFlag); err != nil {
 				return err
 			}
 		}
@@ -88,14 +88,14 @@ func command(args []string) error {
 		if err != nil {
 			return err
 		}
-		say("the cluster is up")
+		logProgress("the cluster is up")
 		showEnv(l, c.Bin, os.Stdout)
 		return nil
 	case name == "down":
 		if err := down(l); err != nil {
 			return err
 		}
-		say("nothing of a cluster is left in %s", l.Run())
+		logProgress("nothing of a cluster is left in %s", l.Run())
 		return nil
 	case name == "status":
 		return showStatus(l, os.Stdout)
@@ -174,7 +174,7 @@ func namedPrograms(l layout, names []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	given, err := givenPrograms()
+	given, err := userPrograms()
 	if err != nil && !p.forced {
 		return "", err
 	}
@@ -202,8 +202,8 @@ var (
 	progress io.Writer = os.Stdout
 )
 
-// say prints a line of progress with the seconds since the command began.
-func say(format string, args ...any) {
+// logProgress prints a line of progress with the seconds since the command began.
+func logProgress(format string, args ...any) {
 	_, _ = fmt.Fprintf(progress, "[%6.1f s] %s\n", time.Since(started).Seconds(), fmt.Sprintf(format, args...))
 }
 

@@ -35,9 +35,9 @@ func setupInside(list []node) error {
 			[]string{"ip", "-n", n.Name(), "route", "add", "default", "via", first.Addr6()},
 			[]string{"ip", "route", "add", n.PodSubnet(), "via", n.Addr()},
 			[]string{"ip", "route", "add", n.PodSubnet6(), "via", n.Addr6()},
-			[]string{"nsenter", "--net=" + n.NetNS(), "--", "sh", "-c", forward})
+			[]string{"nsenter", "--net=" + n.NetNS(), "--", "sh", "-c", enableForwarding})
 	}
-	steps = append(steps, []string{"sh", "-c", forward})
+	steps = append(steps, []string{"sh", "-c", enableForwarding})
 	for _, n := range list {
 		if n.l.DNS == dnsNodeLocal {
 			steps = append(steps, addNodeCacheAddr(n))
@@ -55,13 +55,13 @@ func setupInside(list []node) error {
 }
 
 // enableForwarding is a shell command that turns on IP forwarding, so that a node routes its pods' traffic.
-const forward = "echo 1 >/proc/sys/net/ipv4/ip_forward; f=/proc/sys/net/ipv6/conf/all/forwarding; [ ! -e $f ] || echo 1 >$f"
+const enableForwarding = "echo 1 >/proc/sys/net/ipv4/ip_forward; f=/proc/sys/net/ipv6/conf/all/forwarding; [ ! -e $f ] || echo 1 >$f"
 
 // connectHost connects the host to the network namespace of pid with a veth pair, and routes pod and Service addresses
 // through it. The kernel removes the pair and its routes when either namespace ends. The link's alias is set to the run
 // directory, to identify the cluster that owns it.
 func connectHost(l layout, pid int) error {
-	if _, there := linkOwner(); there {
+	if _, exists := linkOwner(); exists {
 		return nil
 	}
 	for _, cidr := range []string{"198.18.0.0/15", podCIDR, serviceCIDR, "fd12:7761:6d70::/48"} {
@@ -98,7 +98,7 @@ func connectHost(l layout, pid int) error {
 }
 
 // linkOwner is the run directory of the cluster that the veth pair belongs to, if there is one.
-func linkOwner() (run string, there bool) {
+func linkOwner() (run string, exists bool) {
 	out, err := exec.Command("ip", "-json", "link", "show", hostLink).Output()
 	var links []struct {
 		Alias string `json:"ifalias"`

@@ -112,7 +112,7 @@ func loadImages(l layout, files []string) error {
 				return err
 			}
 		}
-		say("loaded %s", file)
+		logProgress("loaded %s", file)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 // killNode simulates a power failure of any node but the first. It cuts the node's network and then kills its processes, so
 // that peers receive no FIN or RST. The node stays down until startNode.
 func killNode(l layout, name string) error {
-	n, programs, err := furtherNode(l, name)
+	n, programs, err := workerNode(l, name)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func killNode(l layout, name string) error {
 
 // startNode reverses killNode: it reconnects the node's network and starts its components.
 func startNode(l layout, name string) error {
-	n, programs, err := furtherNode(l, name)
+	n, programs, err := workerNode(l, name)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func startNode(l layout, name string) error {
 
 // workerNode returns the named node and its components, in startup order. It refuses the first node, which shares its
 // network with the control plane.
-func furtherNode(l layout, name string) (node, []string, error) {
+func workerNode(l layout, name string) (node, []string, error) {
 	c, err := readCluster(l)
 	if err != nil {
 		return node{}, nil, err

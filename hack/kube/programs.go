@@ -94,10 +94,10 @@ func (p *provider) provide(names []string, given map[string]string) (string, err
 	missing := func() []string {
 		return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return found[name] != "" })
 	}
-	take := func(s source, note string) {
+	useCached := func(s source, note string) {
 		cached := slices.DeleteFunc(missing(), func(name string) bool { return !isFile(s.path(name)) })
 		for _, set := range wholeGroups(missing(), cached) {
-			say("%s %s: from %s%s", strings.Join(set, ", "), s.version(set[0]), s.name(), note)
+			logProgress("%s %s: from %s%s", strings.Join(set, ", "), s.version(set[0]), s.name(), note)
 			for _, name := range set {
 				found[name] = s.path(name)
 			}
@@ -107,18 +107,18 @@ func (p *provider) provide(names []string, given map[string]string) (string, err
 	if !p.forced {
 		for _, name := range names {
 			if path := given[name]; path != "" {
-				say("%s %s: from %s", name, reportedVersion(name, path), path)
+				logProgress("%s %s: from %s", name, reportedVersion(name, path), path)
 				found[name] = path
 			}
 		}
 		// The pinned versions are preferred once they have been built.
-		take(p.modules, " (cached)")
+		useCached(p.modules, " (cached)")
 		for _, s := range p.downloads {
-			take(s, " (cached)")
+			useCached(s, " (cached)")
 		}
 	}
 	for _, s := range p.sources() {
-		take(s, " (cached)")
+		useCached(s, " (cached)")
 		offered := slices.Concat(wholeGroups(missing(), s.offers(missing()))...)
 		if len(offered) == 0 {
 			continue
@@ -128,9 +128,9 @@ func (p *provider) provide(names []string, given map[string]string) (string, err
 			return "", fmt.Errorf("getting programs from %s: %w", s.name(), err)
 		}
 		if err != nil {
-			say("skipping %s: %v", s.name(), err)
+			logProgress("skipping %s: %v", s.name(), err)
 		}
-		take(s, "")
+		useCached(s, "")
 	}
 	return p.gather(found)
 }
@@ -177,7 +177,7 @@ func (p *provider) gather(paths map[string]string) (string, error) {
 }
 
 // userPrograms returns the paths of the binaries that the user supplies through $KUBEBUILDER_ASSETS and $HELM, by name.
-func givenPrograms() (map[string]string, error) {
+func userPrograms() (map[string]string, error) {
 	given := map[string]string{}
 	if assets := os.Getenv("KUBEBUILDER_ASSETS"); assets != "" {
 		for _, name := range envtestBins {

@@ -80,7 +80,7 @@ func newMachine(t *testing.T) *machine {
 	t.Cleanup(server.Close)
 	m.archives.envtestIndex = server.URL + "/index.yaml"
 	m.archives.helmSite = server.URL
-	m.archives.patience = time.Minute
+	m.archives.stallTimeout = time.Minute
 
 	// Only the newest patch of the pinned minor release has an archive.
 	envtest := tarball(t, "controller-tools/envtest/", envtestBins...)
@@ -216,7 +216,7 @@ func TestSilentServerIsGivenUp(t *testing.T) {
 			}))
 			defer silent.Close()
 			m.archives.envtestIndex = silent.URL
-			m.archives.patience = 50 * time.Millisecond
+			m.archives.stallTimeout = 50 * time.Millisecond
 			m.expect(testPrograms, nil, "modules", "modules", "modules", "modules")
 			m.expectPrinted("no data for 50ms")
 		})
@@ -241,7 +241,7 @@ func TestProgramsOfTheUserComeFirst(t *testing.T) {
 	}
 	t.Setenv("KUBEBUILDER_ASSETS", own)
 	t.Setenv("HELM", filepath.Join(own, "helm4"))
-	given, err := givenPrograms()
+	given, err := userPrograms()
 	must(t, err)
 	m.expect(testPrograms, given, "user", "user", "conda-forge", "user")
 	m.expect([]string{"helm"}, given, "user")
@@ -256,7 +256,7 @@ func TestWrongPathsOfTheUserAreErrors(t *testing.T) {
 		t.Setenv("KUBEBUILDER_ASSETS", "")
 		t.Setenv("HELM", "")
 		t.Setenv(variable, filepath.Join(t.TempDir(), "absent"))
-		_, err := givenPrograms()
+		_, err := userPrograms()
 		if err == nil || !strings.Contains(err.Error(), variable) {
 			t.Errorf("got %v, want an error that names %s", err, variable)
 		}

@@ -97,7 +97,7 @@ func sandboxInit(l layout) error {
 
 // hiddenDirs lists the host directories that Kubernetes writes to regardless of its configuration. The cluster sees empty
 // directories instead.
-var hidden = []string{"/run", "/var"}
+var hiddenDirs = []string{"/run", "/var"}
 
 // kubeletTunables maps the machine-wide sysctls that a kubelet enforces to their required values. Files with these values
 // are mounted over /proc/sys, so the kubelet leaves the host's settings unchanged.
@@ -163,7 +163,7 @@ func hide(keep ...string) error {
 		defer func() { _ = f.Close() }()
 		opened[dir] = f
 	}
-	for _, dir := range hidden {
+	for _, dir := range hiddenDirs {
 		if err := mount("tmpfs", dir, "tmpfs", syscall.MS_NOSUID|syscall.MS_NODEV, "mode=755"); err != nil {
 			return err
 		}

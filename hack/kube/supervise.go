@@ -77,13 +77,13 @@ func supervise(l layout) error {
 		s.order = append(s.order, comp.Name)
 	}
 	for _, item := range s.items {
-		go s.keep(item)
+		go s.keepRunning(item)
 	}
 	return s.serve()
 }
 
 // keepRunning starts c and restarts it whenever it exits, except while it is stopped on request. It never returns.
-func (s *supervisor) keep(c *supervised) {
+func (s *supervisor) keepRunning(c *supervised) {
 	for {
 		s.awaitWanted(c)
 		if !s.awaitDependencies(c) {
@@ -182,7 +182,7 @@ func (s *supervisor) runOnce(c *supervised) error {
 func (s *supervisor) probeUntilReady(ctx context.Context, c *supervised) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
-	for !c.Probe.ok(ctx) || !s.once(ctx, c) {
+	for !c.Probe.ok(ctx) || !s.runOnReady(ctx, c) {
 		select {
 		case <-ctx.Done():
 			return
@@ -193,13 +193,13 @@ func (s *supervisor) probeUntilReady(ctx context.Context, c *supervised) {
 }
 
 // runOnReady runs the component's OnReady command. It returns true if the command succeeded or there is none.
-func (s *supervisor) once(ctx context.Context, c *supervised) bool {
-	if len(c.Once) == 0 {
+func (s *supervisor) runOnReady(ctx context.Context, c *supervised) bool {
+	if len(c.OnReady) == 0 {
 		return true
 	}
-	out, err := exec.CommandContext(ctx, c.Once[0], c.Once[1:]...).CombinedOutput()
+	out, err := exec.CommandContext(ctx, c.OnReady[0], c.OnReady[1:]...).CombinedOutput()
 	if err != nil && ctx.Err() == nil {
-		log.Printf("%s: %v: %v: %s", c.Name, c.Once, err, out)
+		log.Printf("%s: %v: %v: %s", c.Name, c.OnReady, err, out)
 	}
 	return err == nil
 }
@@ -214,7 +214,7 @@ func (s *supervisor) setState(c *supervised, state string) {
 
 // setWanted sets whether c should run. If wanted is false, it sends sig, then SIGKILL after stopGrace, and returns when the
 // process has exited.
-func (s *supervisor) want(c *supervised, wanted bool, sig syscall.Signal) {
+func (s *supervisor) setWanted(c *supervised, wanted bool, sig syscall.Signal) {
 	s.mu.Lock()
 	if c.wanted != wanted {
 		c.wanted = wanted
@@ -264,7 +264,7 @@ func (s *supervisor) serve() error {
 			if r.FormValue("kill") != "" {
 				sig = syscall.SIGKILL
 			}
-			s.want(c, wanted, sig)
+			s.setWanted(c, wanted, sig)
 		}
 	}
 	mux.HandleFunc("POST /start", change(true))

@@ -26,7 +26,7 @@ func up(l layout, count int, ipv6 bool, dns dnsKind) error {
 		return errors.New("this kernel has no IPv6: leave out -ipv6")
 	}
 	if err := prepareHost(l); err != nil {
-		return fmt.Errorf("%w: %w", errUnfitHost, err)
+		return fmt.Errorf("%w: %w", errUnsupportedHost, err)
 	}
 	unlock, err := lockFile(filepath.Join(l.Cache, "cluster.lock"), "another kube-up or kube-down to finish")
 	if err != nil {
@@ -43,7 +43,7 @@ func up(l layout, count int, ipv6 bool, dns dnsKind) error {
 		dns = dnsFresh
 	}
 	want := cluster{Bin: bin, Nodes: count, IPv6: ipv6, DNS: dns}
-	if owner, there := linkOwner(); there && owner != l.Run() {
+	if owner, exists := linkOwner(); exists && owner != l.Run() {
 		return fmt.Errorf("another cluster is running, whose files are in %s: two cannot run at once on a machine; `make kube-down WAMP_CACHE=%s` ends it", owner, filepath.Dir(owner))
 	}
 	if pid != 0 {
@@ -101,7 +101,7 @@ func boot(l layout, c cluster) error {
 	if err := connectHost(l, pid); err != nil {
 		return errors.Join(err, remove(l))
 	}
-	say("sandbox started, process %d", pid)
+	logProgress("sandbox started, process %d", pid)
 	return release()
 }
 
@@ -121,7 +121,7 @@ func resume(l layout, pid int, want cluster) error {
 		return fmt.Errorf("a cluster is running whose DNS is %s: run `make kube-down` first, or choose -dns %[1]s", have.DNS)
 	}
 	if have.Bin != want.Bin {
-		say("note: the running cluster has other versions than hack/kube/build asks for; `make kube-down kube-up` changes to these")
+		logProgress("note: the running cluster has other versions than hack/kube/build asks for; `make kube-down kube-up` changes to these")
 	}
 	if err := connectHost(l, pid); err != nil {
 		return err
@@ -140,7 +140,7 @@ func resume(l layout, pid int, want cluster) error {
 		if c.State != stateStopped {
 			continue
 		}
-		say("starting %s again", c.Name)
+		logProgress("starting %s again", c.Name)
 		if err := startComponent(l, c.Name, bootTimeout); err != nil {
 			return err
 		}
@@ -166,7 +166,7 @@ func writePauseImage(l layout) error {
 
 // awaitComponents waits until every component is ready, and prints a line for each.
 func awaitComponents(l layout) error {
-	said := map[string]bool{}
+	announced := map[string]bool{}
 	for end := time.Now().Add(bootTimeout); ; time.Sleep(100 * time.Millisecond) {
 		if sandboxPID(l) == 0 {
 			return fmt.Errorf("the sandbox ended; the end of %s:\n%s", l.Log("supervisor"), tail(l.Log("supervisor"), 10))
@@ -183,9 +183,9 @@ func awaitComponents(l layout) error {
 			switch {
 			case c.State != stateReady:
 				missing = append(missing, c)
-			case !said[c.Name]:
-				said[c.Name] = true
-				say("%s ready", c.Name)
+			case !announced[c.Name]:
+				announced[c.Name] = true
+				logProgress("%s ready", c.Name)
 			}
 		}
 		if len(missing) == 0 {
@@ -208,7 +208,7 @@ func awaitCluster(l layout, bin string, list []node) error {
 		if err := retry(n.Name(), kubectl("wait", "--for=condition=Ready", "node/"+n.Name(), "--timeout=5s")); err != nil {
 			return err
 		}
-		say("%s is Ready", n.Name())
+		logProgress("%s is Ready", n.Name())
 	}
 	if err := retry("the default service account", kubectl("get", "serviceaccount", "default")); err != nil {
 		return err
@@ -229,7 +229,7 @@ func awaitCluster(l layout, bin string, list []node) error {
 			return fmt.Errorf("cluster DNS does not answer: %w; see %s and %s", err, l.Log("coredns"), l.Log("kube-proxy"))
 		}
 	}
-	say("Services and cluster DNS answer")
+	logProgress("Services and cluster DNS answer")
 	return nil
 }
 

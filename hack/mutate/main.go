@@ -89,7 +89,7 @@ func run(dir string, flags []string) error {
 		}
 	}
 	fmt.Printf("the tests catch %d of %d mutants\n", len(mutants)-len(survivors), len(mutants))
-	return judge(len(mutants), survivors, listed)
+	return checkSurvivors(len(mutants), survivors, listed)
 }
 
 // compile builds the tests of a package with all mutants, in the directory work.
@@ -160,7 +160,7 @@ func readSurvivors(path string) (names []string, err error) {
 }
 
 // checkSurvivors returns an error if the tests missed too many mutants, or if the missed mutants differ from listed.
-func judge(total int, survivors []mutant, listed []string) error {
+func checkSurvivors(total int, survivors []mutant, listed []string) error {
 	var errs []error
 	if 100*(total-len(survivors)) < minPercent*total {
 		errs = append(errs, fmt.Errorf("the tests catch less than %d %% of the mutants", minPercent))

@@ -46,15 +46,15 @@ func f() bool {
 func TestSurvivorsMustBeFewAndListed(t *testing.T) {
 	survivors := []mutant{{name: "f: drop a"}}
 	for want, err := range map[string]error{
-		"less than 95 %":  judge(19, survivors, []string{"f: drop a"}),
-		"survived: f: dr": judge(20, survivors, nil),
-		"but no survivor": judge(20, nil, []string{"f: drop a"}),
+		"less than 95 %":  checkSurvivors(19, survivors, []string{"f: drop a"}),
+		"survived: f: dr": checkSurvivors(20, survivors, nil),
+		"but no survivor": checkSurvivors(20, nil, []string{"f: drop a"}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
-	err := judge(20, survivors, []string{"f: drop a"})
+	err := checkSurvivors(20, survivors, []string{"f: drop a"})
 	if err != nil {
 		t.Error(err)
 	}

@@ -29,16 +29,16 @@ var metadataFields = []struct{ key, field string }{
 }
 
 var (
-	semantic   = regexp.MustCompile(`^(\d+\.\d+\.\d+)(?:-([0-9A-Za-z]+(?:[.-][0-9A-Za-z]+)*))?$`)
-	preRelease = regexp.MustCompile(`^(alpha|beta|rc)\.?(\d+)$`)
-	extraLine  = regexp.MustCompile(`(?m)^(\w+) = \[(.*)\]$`)
-	quoted     = regexp.MustCompile(`"([^"]*)"`)
+	semverPattern = regexp.MustCompile(`^(\d+\.\d+\.\d+)(?:-([0-9A-Za-z]+(?:[.-][0-9A-Za-z]+)*))?$`)
+	preRelease    = regexp.MustCompile(`^(alpha|beta|rc)\.?(\d+)$`)
+	extraLine     = regexp.MustCompile(`(?m)^(\w+) = \[(.*)\]$`)
+	quoted        = regexp.MustCompile(`"([^"]*)"`)
 )
 
 // pythonVersion converts a semantic version to one of PEP 440. A suffix without an equivalent becomes a development
 // release, which also sorts before the release.
 func pythonVersion(version string) (string, error) {
-	parts := semantic.FindStringSubmatch(version)
+	parts := semverPattern.FindStringSubmatch(version)
 	if parts == nil {
 		return "", fmt.Errorf("version %q is not one such as 1.2.3 or 1.2.3-rc.1", version)
 	}

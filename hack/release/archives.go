@@ -24,7 +24,7 @@ func (r *release) archives() error {
 }
 
 func (r *release) archive(tool, system, arch string) error {
-	data, err := packed(r.created,
+	data, err := tarGzip(r.created,
 		member{executableName(tool, system), r.binary(tool, system, arch), 0o755},
 		member{"LICENSE", "LICENSE", 0o644},
 		member{licensesFile, filepath.Join(r.out, licensesFile), 0o644})
@@ -52,7 +52,7 @@ type member struct {
 }
 
 // tarGzip returns a reproducible .tar.gz of members: its files have no owner, and all have the time created.
-func packed(created time.Time, members ...member) ([]byte, error) {
+func tarGzip(created time.Time, members ...member) ([]byte, error) {
 	var out bytes.Buffer
 	zip := gzip.NewWriter(&out)
 	archive := tar.NewWriter(zip)

@@ -13,13 +13,13 @@ import (
 )
 
 // writeSBOMs writes a CycloneDX 1.5 software bill of materials for each program, from the build information in its binaries.
-func (r *release) bills() error {
+func (r *release) writeSBOMs() error {
 	for _, program := range programs {
-		infos, err := r.built(program)
+		infos, err := r.buildInfos(program)
 		if err != nil {
 			return err
 		}
-		data, err := json.MarshalIndent(bill(program, r.version, r.created, infos), "", "  ")
+		data, err := json.MarshalIndent(sbom(program, r.version, r.created, infos), "", "  ")
 		if err != nil {
 			return err
 		}
@@ -45,15 +45,15 @@ type property struct {
 }
 
 // sbom returns a program's CycloneDX document. It lists Go's standard library and the modules used on any platform.
-func bill(program, version string, created time.Time, infos []*debug.BuildInfo) map[string]any {
-	main := golang("application", infos[0].Path, "v"+version)
+func sbom(program, version string, created time.Time, infos []*debug.BuildInfo) map[string]any {
+	main := goComponent("application", infos[0].Path, "v"+version)
 	main.Name = program
 	found := map[string]component{}
 	for _, info := range infos {
-		std := golang("library", "std", strings.TrimPrefix(info.GoVersion, "go"))
+		std := goComponent("library", "std", strings.TrimPrefix(info.GoVersion, "go"))
 		found[std.Ref] = std
 		for _, m := range modules(info) {
-			c := golang("library", m.Path, m.Version)
+			c := goComponent("library", m.Path, m.Version)
 			if m.Sum != "" {
 				c.Properties = []property{{"go:sum", m.Sum}} // as in go.sum
 			}
@@ -79,7 +79,7 @@ func bill(program, version string, created time.Time, infos []*debug.BuildInfo) 
 }
 
 // goComponent returns the CycloneDX component for a Go module or program, including its package URL.
-func golang(kind, path, version string) component {
+func goComponent(kind, path, version string) component {
 	purl := fmt.Sprintf("pkg:golang/%s@%s", path, version)
 	return component{Type: kind, Ref: purl, Name: path, Version: version, PURL: purl}
 }

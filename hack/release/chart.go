@@ -43,14 +43,14 @@ func (r *release) chart() error {
 		return err
 	}
 	// helm stores the current time in the archive, which would make it irreproducible.
-	if packed, err = timeless(packed, r.created); err != nil {
+	if packed, err = normalizeArchive(packed, r.created); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	return os.WriteFile(filepath.Join(r.out, name), packed, 0o644)
 }
 
 // normalizeArchive repacks a chart's .tar.gz reproducibly: files are sorted by name, and all have the modification time at.
-func timeless(packed []byte, at time.Time) ([]byte, error) {
+func normalizeArchive(packed []byte, at time.Time) ([]byte, error) {
 	unzip, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
 		return nil, err

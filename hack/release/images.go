@@ -13,7 +13,7 @@ import (
 // images writes an OCI archive of each image, and IMAGES with their names and digests.
 func (r *release) images() error {
 	var names strings.Builder
-	for _, program := range imaged {
+	for _, program := range imagePrograms {
 		var images []archive.Image
 		for _, arch := range architectures {
 			in := "/usr/local/bin/" + program

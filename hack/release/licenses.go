@@ -25,7 +25,7 @@ var licenseName = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)([-._].*)?
 func (r *release) licenses() error {
 	used := map[string]bool{}
 	for _, program := range programs {
-		infos, err := r.built(program)
+		infos, err := r.buildInfos(program)
 		if err != nil {
 			return err
 		}
@@ -35,7 +35,7 @@ func (r *release) licenses() error {
 			}
 		}
 	}
-	folders, err := sources()
+	folders, err := moduleDirs()
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (r *release) licenses() error {
 }
 
 // moduleDirs returns a map from each module's PATH@VERSION to its source directory.
-func sources() (map[string]string, error) {
+func moduleDirs() (map[string]string, error) {
 	cmd := exec.Command("go", "list", "-m", "-json", "all")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()

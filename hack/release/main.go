@@ -39,7 +39,7 @@ import (
 var tools = []string{"kubectl-wamp", "wamp", "wamp-router"}
 
 var (
-	imaged        = []string{"wamp-operator", "wamp-router"}
+	imagePrograms = []string{"wamp-operator", "wamp-router"}
 	programs      = append([]string{"wamp-operator"}, tools...)
 	architectures = []string{"amd64", "arm64"}
 	// toolSystems lists the GOOS values for which the downloadable archives are built.
@@ -52,7 +52,7 @@ func systems(program string) []string {
 	if slices.Contains(tools, program) {
 		list = slices.Clone(toolSystems)
 	}
-	if slices.Contains(imaged, program) && !slices.Contains(list, "linux") {
+	if slices.Contains(imagePrograms, program) && !slices.Contains(list, "linux") {
 		list = append(list, "linux")
 	}
 	return list
@@ -102,13 +102,13 @@ func main() {
 	}
 }
 
-var semantic = regexp.MustCompile(`^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$`)
+var versionTagPattern = regexp.MustCompile(`^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$`)
 
 func (r *release) make(version string) error {
 	if err := r.check(version); err != nil {
 		return err
 	}
-	if err := r.commit(); err != nil {
+	if err := r.readCommit(); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(r.out); err != nil {
@@ -122,7 +122,7 @@ func (r *release) make(version string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(r.temp) }()
-	for _, step := range []func() error{r.binaries, r.bills, r.licenses, r.assemble} {
+	for _, step := range []func() error{r.binaries, r.writeSBOMs, r.licenses, r.assemble} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -142,7 +142,7 @@ func (r *release) assemble() error {
 
 // readCommit sets r.revision and r.created from HEAD. It fails if there are uncommitted changes, because nobody could
 // reproduce such a release.
-func (r *release) commit() error {
+func (r *release) readCommit() error {
 	changed, err := output("git", "status", "--porcelain")
 	if err != nil {
 		return err
@@ -150,11 +150,11 @@ func (r *release) commit() error {
 	if changed != "" {
 		return fmt.Errorf("there are changes that are not committed; a release is made of a commit:\n%s", changed)
 	}
-	said, err := output("git", "log", "-1", "--format=%H %ct")
+	line, err := output("git", "log", "-1", "--format=%H %ct")
 	if err != nil {
 		return err
 	}
-	revision, seconds, _ := strings.Cut(said, " ")
+	revision, seconds, _ := strings.Cut(line, " ")
 	unix, err := strconv.ParseInt(seconds, 10, 64)
 	if err != nil {
 		return err
@@ -188,7 +188,7 @@ func (r *release) binary(program, system, arch string) string {
 }
 
 // buildInfos returns the build information of a program's binaries, one for each platform.
-func (r *release) built(program string) (infos []*debug.BuildInfo, err error) {
+func (r *release) buildInfos(program string) (infos []*debug.BuildInfo, err error) {
 	for _, system := range systems(program) {
 		for _, arch := range architectures {
 			info, err := buildinfo.ReadFile(r.binary(program, system, arch))

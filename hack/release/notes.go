@@ -35,7 +35,7 @@ func chartVersions() (version, appVersion string, err error) {
 // check verifies that Chart.yaml and CHANGELOG.md match the version tag, and sets r.version and r.changes. For a pre-release
 // such as v1.2.3-rc.1, they must match the final version, 1.2.3.
 func (r *release) check(tag string) error {
-	if !semantic.MatchString(tag) {
+	if !versionTagPattern.MatchString(tag) {
 		return fmt.Errorf("version %q: write one such as v1.2.3 or v1.2.3-rc.1", tag)
 	}
 	r.version = tag[1:]

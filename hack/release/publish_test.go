@@ -86,7 +86,7 @@ func TestPush(t *testing.T) {
 
 	var outputs strings.Builder
 	must(t, push(t.Context(), r.out, &outputs))
-	for _, program := range imaged {
+	for _, program := range imagePrograms {
 		tag, err := name.NewTag(local + "/" + program + ":1.2.3")
 		must(t, err)
 		pushed, err := remote.Head(tag)

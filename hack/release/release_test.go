@@ -20,7 +20,7 @@ func TestBill(t *testing.T) {
 		{Path: "example.com/a", Version: "v1.0.0", Sum: "h1:x="},
 		{Path: "example.com/b", Version: "v1.0.0", Replace: &debug.Module{Path: "example.com/c", Version: "v2.0.0"}},
 	}}
-	data, err := json.Marshal(bill("hello", "1.2.3", moment, []*debug.BuildInfo{info, info}))
+	data, err := json.Marshal(sbom("hello", "1.2.3", moment, []*debug.BuildInfo{info, info}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,11 +71,11 @@ func TestTimeless(t *testing.T) {
 		}
 		return out.Bytes()
 	}
-	one, err := timeless(packed(moment, "c/values.yaml", "c/A", "c/Chart.yaml"), moment)
+	one, err := normalizeArchive(packed(moment, "c/values.yaml", "c/A", "c/Chart.yaml"), moment)
 	if err != nil {
 		t.Fatal(err)
 	}
-	two, err := timeless(packed(moment.Add(time.Hour), "c/Chart.yaml", "c/A", "c/values.yaml"), moment)
+	two, err := normalizeArchive(packed(moment.Add(time.Hour), "c/Chart.yaml", "c/A", "c/values.yaml"), moment)
 	if err != nil || !bytes.Equal(one, two) {
 		t.Errorf("they differ (%v)", err)
 	}

@@ -85,7 +85,7 @@ type Realm struct {
 	listed  map[string][]string
 	resends map[string]bool
 	// hasHandoverPolicy is true if any declaration sets duringHandover to Overlap or End.
-	skipsWait bool
+	hasHandoverPolicy bool
 }
 
 // NewRealm indexes declarations. Their names must be distinct, and their services must not overlap.
@@ -94,7 +94,7 @@ func NewRealm(declarations []Declaration) *Realm {
 	for i := range declarations {
 		d := &declarations[i]
 		r.named[d.Name] = d
-		r.skipsWait = r.skipsWait || d.Base.DuringHandover != Wait || d.Entry.DuringHandover.Value != Wait || d.Procedure.DuringHandover.Value != Wait
+		r.hasHandoverPolicy = r.hasHandoverPolicy || d.Base.DuringHandover != Wait || d.Entry.DuringHandover.Value != Wait || d.Procedure.DuringHandover.Value != Wait
 		if d.Match != wamp.Exact {
 			r.patterns.Add(d.Match, d.URI, d)
 		}
@@ -139,7 +139,7 @@ func (r *Realm) Lookup(uri string, registration *Name) Settings {
 
 // DuringHandover returns Lookup(uri, &registration).DuringHandover. It skips the lookup if the whole realm uses the default.
 func (r *Realm) DuringHandover(uri string, registration Name) HandoverPolicy {
-	if r == nil || !r.skipsWait {
+	if r == nil || !r.hasHandoverPolicy {
 		return Wait
 	}
 	return r.Lookup(uri, &registration).DuringHandover

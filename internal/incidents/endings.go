@@ -11,7 +11,7 @@ import (
 const (
 	// maxEffectDelay is how long after an instance's last UNREGISTER a change of the active instance, or an outage, can
 	// still be attributed to it.
-	finishing = 2 * time.Minute
+	maxEffectDelay = 2 * time.Minute
 	// recordingLag is how much later an instance's departure may be recorded than the failover or outage that it caused.
 	recordingLag = 3 * time.Second
 )
@@ -41,7 +41,7 @@ func withEndings(events []*Event) []*Event {
 // departure closest in time among those that can be the cause, and returns "" if there is none.
 func endingBefore(effect *Event, departures []*Event) Ending {
 	var ending Ending
-	nearest := finishing
+	nearest := maxEffectDelay
 	for _, departure := range departures {
 		lead := effect.At.Sub(departure.At)
 		if lead >= -recordingLag && lead.Abs() < nearest && (effect.From == "" || effect.From == departure.Instance) {

@@ -155,11 +155,11 @@ type History struct {
 }
 
 // MaxEntries is the maximum length of each list in a Log.
-const Kept = 500
+const MaxEntries = 500
 
 // maxInherited limits the total entries in the histories that a Log inherits from stopped routers. One full history always
 // fits.
-const maxInherited = 12 * Kept
+const maxInherited = 12 * MaxEntries
 
 // Log is the bounded history of one router. The zero value is empty. It is not safe for concurrent use.
 type Log struct {
@@ -275,7 +275,7 @@ func (l *Log) RemoveUnexplained(impact Impact) {
 }
 
 func appendBounded[T any](list []T, entry T) []T {
-	if len(list) == Kept {
+	if len(list) == MaxEntries {
 		list = slices.Delete(list, 0, 1)
 	}
 	return append(list, entry)

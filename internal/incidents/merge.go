@@ -13,14 +13,14 @@ import (
 const (
 	// sameChangeWindow is the largest time difference at which two routers' records are treated as the same change. It
 	// allows for failure detection and clock skew.
-	sameChange = 15 * time.Second
+	sameChangeWindow = 15 * time.Second
 	// sameManifestsWindow is the largest time difference at which two routers' records are treated as the same change of
 	// manifests. Kubelets deliver the files up to a minute apart.
-	sameManifests = 2 * time.Minute
+	sameManifestsWindow = 2 * time.Minute
 	// quietPeriod is the time without a related change after which an incident is over.
-	quiet = 15 * time.Second
+	quietPeriod = 15 * time.Second
 	// lossDetectionLag is how much later the loss of a router may be recorded than its first effects.
-	routerLead = 3 * time.Second
+	lossDetectionLag = 3 * time.Second
 	// maxEvents is the maximum length of Incident.Events.
 	maxEvents = 60
 )
@@ -90,13 +90,13 @@ type Event struct {
 // Merge returns the incidents in the histories of several routers, the newest first.
 func Merge(histories []*History) []Incident {
 	histories = flatten(histories)
-	events := withEndings(distinct(histories))
+	events := withEndings(deduplicate(histories))
 	markIsolated(events)
 	departed := departures(events, histories)
 	groups := group(events)
 	for _, history := range histories {
 		for _, impact := range history.Impacts {
-			attribute(groups, impact)
+			attributeImpact(groups, impact)
 		}
 	}
 	all := make([]Incident, 0, len(groups))
@@ -120,7 +120,7 @@ func Since(histories []*History) time.Time {
 
 // deduplicate merges the routers' records of the same change into one Event, with the earliest recorded time. It returns the
 // oldest event first.
-func distinct(histories []*History) []*Event {
+func deduplicate(histories []*History) []*Event {
 	type observation struct {
 		Change
 		by *History
@@ -144,9 +144,9 @@ func distinct(histories []*History) []*Event {
 	var events []*Event
 	for _, seen := range all {
 		id := identity{seen.Kind, seen.Subject, seen.ID}
-		apart := sameChange
+		apart := sameChangeWindow
 		if seen.Kind == ManifestsChanged {
-			apart = sameManifests
+			apart = sameManifestsWindow
 		}
 		candidates := slices.DeleteFunc(recent[id], func(e *Event) bool { return seen.At.Sub(e.At) > apart })
 		at := slices.IndexFunc(candidates, func(e *Event) bool { return !slices.Contains(e.members, seen.by.Member) })
@@ -185,12 +185,12 @@ func markIsolated(events []*Event) {
 		case e.Kind == RouterLost:
 			absences[e.ID] = append(past, absence{loss: e})
 		case e.Kind == RouterJoined && len(past) > 0 && past[len(past)-1].until.IsZero():
-			past[len(past)-1].until = e.At.Add(routerLead)
+			past[len(past)-1].until = e.At.Add(lossDetectionLag)
 		}
 	}
 	for _, e := range events {
 		outvoted := func(a absence) bool {
-			during := e.At.After(a.loss.At.Add(-routerLead)) && (a.until.IsZero() || e.At.Before(a.until))
+			during := e.At.After(a.loss.At.Add(-lossDetectionLag)) && (a.until.IsZero() || e.At.Before(a.until))
 			return during && len(a.loss.members) > len(e.members)
 		}
 		connected := func(member string) bool { return !slices.ContainsFunc(absences[member], outvoted) }
@@ -208,7 +208,7 @@ type eventGroup struct {
 	first, last time.Time
 	// disrupted is true if any event is more than an arrival, a delayed handover or a change of manifests. routerLeft is
 	// when a router last stopped or was lost, or zero.
-	departed   bool
+	disrupted  bool
 	routerLeft time.Time
 	hasRouter  bool
 	// manifests is when manifests last changed, or zero.
@@ -238,7 +238,7 @@ func group(events []*Event) []*eventGroup {
 			return left.At.Add(time.Nanosecond)
 		}
 		if e.ofRouter() && !e.isArrival() {
-			return e.At.Add(-routerLead)
+			return e.At.Add(-lossDetectionLag)
 		}
 		return e.At
 	}
@@ -254,7 +254,7 @@ func group(events []*Event) []*eventGroup {
 	groupOf := map[*Event]*eventGroup{}
 	var all, recent []*eventGroup
 	for _, e := range agreed {
-		recent = slices.DeleteFunc(recent, func(g *eventGroup) bool { return e.At.Sub(g.last) > quiet })
+		recent = slices.DeleteFunc(recent, func(g *eventGroup) bool { return e.At.Sub(g.last) > quietPeriod })
 		what := absent{subject: e.Subject}
 		if e.ofRouter() {
 			what.router = e.Router
@@ -324,12 +324,12 @@ func earlyReturns(events []*Event) map[*Event]*Event {
 		if e.Kind == InstanceJoined {
 			arrivals[who] = append(arrivals[who], e)
 		}
-		causesIt := func(loss *Event) bool { return loss.Router == e.Router && e.At.Sub(loss.At).Abs() <= sameChange }
+		causesIt := func(loss *Event) bool { return loss.Router == e.Router && e.At.Sub(loss.At).Abs() <= sameChangeWindow }
 		if e.Kind != InstanceLeft || !slices.ContainsFunc(losses, causesIt) {
 			continue
 		}
 		for _, arrival := range slices.Backward(arrivals[who]) {
-			if returns[arrival] == nil && arrival.Router != e.Router && e.At.Sub(arrival.At) <= sameChange {
+			if returns[arrival] == nil && arrival.Router != e.Router && e.At.Sub(arrival.At) <= sameChangeWindow {
 				returns[arrival] = e
 				break
 			}
@@ -348,12 +348,12 @@ func (g *eventGroup) accepts(e *Event) bool {
 	case e.Kind == ManifestsChanged:
 		return false
 	case e.Kind == ProblemFound || e.Kind == HandoverDelayed:
-		return g.subjects[e.Subject] || e.At.Sub(g.routerLeft) <= quiet || g.hasCaused(e)
-	case !e.isArrival() && !g.departed:
+		return g.subjects[e.Subject] || e.At.Sub(g.routerLeft) <= quietPeriod || g.hasCaused(e)
+	case !e.isArrival() && !g.disrupted:
 		return false // a disruption does not join an incident that so far had none
 	case e.ofRouter():
 		return g.hasRouter
-	case !e.isArrival() && e.At.Sub(g.routerLeft) <= quiet:
+	case !e.isArrival() && e.At.Sub(g.routerLeft) <= quietPeriod:
 		return true
 	}
 	return g.subjects[e.Subject] || g.instances[e.Instance]
@@ -379,7 +379,7 @@ func (g *eventGroup) add(e *Event) {
 		g.manifests = e.At
 		return
 	}
-	g.departed = g.departed || !e.isArrival() && e.Kind != HandoverDelayed
+	g.disrupted = g.disrupted || !e.isArrival() && e.Kind != HandoverDelayed
 	if e.ofRouter() {
 		g.hasRouter = true
 		if !e.isArrival() {
@@ -397,11 +397,11 @@ func (g *eventGroup) add(e *Event) {
 
 // attributeImpact adds the call counts in impact to the incident whose change of the same service or procedure is closest in
 // time.
-func attribute(groups []*eventGroup, impact Impact) {
+func attributeImpact(groups []*eventGroup, impact Impact) {
 	var nearest *eventGroup
-	distance := sameChange
+	distance := sameChangeWindow
 	for _, g := range groups {
-		if impact.At.Before(g.first.Add(-sameChange)) || impact.At.After(g.last.Add(sameChange)) {
+		if impact.At.Before(g.first.Add(-sameChangeWindow)) || impact.At.After(g.last.Add(sameChangeWindow)) {
 			continue
 		}
 		for _, e := range g.events {
@@ -443,7 +443,7 @@ func (g *eventGroup) incident(uncounted []string) Incident {
 			out.Subjects = append(out.Subjects, e.Subject)
 		}
 	}
-	if g.departed && g.callers.Failed > 0 {
+	if g.disrupted && g.callers.Failed > 0 {
 		out.Severity = Failure
 	}
 	out.changes = changeClauses(agreed, out.Subjects)

@@ -200,18 +200,18 @@ func TestMergeAddsTheCallersOfAllRouters(t *testing.T) {
 func TestCrashingInstanceDoesNotDisplaceALostRouter(t *testing.T) {
 	var log Log
 	log.Add(router(0, RouterLost, "r0"))
-	for i := range 10 * Kept {
+	for i := range 10 * MaxEntries {
 		log.Add(instance(float64(100+i), InstanceLeft, orders, fmt.Sprint("o", i)))
 		log.AddImpact(Impact{At: at(float64(100 + i)), Subject: orders})
 	}
 	var history History
 	log.CopyTo(&history)
 	changes, impacts := history.Changes, history.Impacts
-	if len(changes) != 1+Kept || len(impacts) != Kept {
+	if len(changes) != 1+MaxEntries || len(impacts) != MaxEntries {
 		t.Errorf("the log has %d changes and %d impacts", len(changes), len(impacts))
 	}
 	found := Merge([]*History{{Changes: changes}})
-	if len(found) != 2 || found[1].Summary != "r0 lost" || len(found[0].Events) != maxEvents || found[0].Omitted != Kept-maxEvents {
+	if len(found) != 2 || found[1].Summary != "r0 lost" || len(found[0].Events) != maxEvents || found[0].Omitted != MaxEntries-maxEvents {
 		t.Errorf("got %q", summaries([]*History{{Changes: changes}}))
 	}
 }

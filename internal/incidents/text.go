@@ -35,7 +35,7 @@ var causes = map[v1alpha1.ActiveCause]string{
 }
 
 // causeText returns a phrase that explains why the active instance changed, or "".
-func (c *Change) why() string {
+func (c *Change) causeText() string {
 	switch c.Ending {
 	case Stopped:
 		return "the instance stopped"
@@ -92,7 +92,7 @@ func (c *Change) statement() string {
 		}
 		text := fmt.Sprintf("%s took over %s from %s", c.Instance, name, c.From)
 		if c.Cause != "" {
-			text += " (" + cmp.Or(c.why(), string(c.Cause)) + ")"
+			text += " (" + cmp.Or(c.causeText(), string(c.Cause)) + ")"
 		}
 		return text
 	}
@@ -214,21 +214,21 @@ func subjectClauses(events []*Event, subjects []view.Subject) (out []string, nam
 	for _, subject := range subjects {
 		own := bySubject[subject]
 		into := &outages
-		said := outagePredicate(own)
-		if said.text == "" {
+		phrase := outagePredicate(own)
+		if phrase.text == "" {
 			into = &moves
-			said = movePredicate(own, routerLost)
+			phrase = movePredicate(own, routerLost)
 		}
-		if said.text == "" {
+		if phrase.text == "" {
 			into = &instances
-			said = instancePredicate(own)
+			phrase = instancePredicate(own)
 		}
-		if said.text == "" {
+		if phrase.text == "" {
 			continue
 		}
-		into.add(NameOf(subject), said.text)
-		incomplete[said.text] = incomplete[said.text] || slices.ContainsFunc(own, func(e *Event) bool { return e.More })
-		predicates[subject] = said
+		into.add(NameOf(subject), phrase.text)
+		incomplete[phrase.text] = incomplete[phrase.text] || slices.ContainsFunc(own, func(e *Event) bool { return e.More })
+		predicates[subject] = phrase
 	}
 	omitted := 0
 	stated := map[string]bool{}
@@ -248,9 +248,9 @@ func subjectClauses(events []*Event, subjects []view.Subject) (out []string, nam
 		}
 	}
 	namesFailure = map[view.Subject]bool{}
-	for subject, said := range predicates {
-		if stated[said.text] {
-			namesFailure[subject] = said.namesFailure
+	for subject, phrase := range predicates {
+		if stated[phrase.text] {
+			namesFailure[subject] = phrase.namesFailure
 		}
 	}
 	if omitted > 0 {
@@ -303,10 +303,10 @@ func movePredicate(events []*Event, routerLost bool) predicate {
 	if len(moves) > 1 {
 		text = fmt.Sprintf("moved %d times, last from %s to %s", len(moves), last.From, last.Instance)
 	}
-	if routerLost || last.why() == "" || len(moves) > 1 && !last.isFailure() {
+	if routerLost || last.causeText() == "" || len(moves) > 1 && !last.isFailure() {
 		return predicate{text: text}
 	}
-	return predicate{text: text + " (" + last.why() + ")", namesFailure: last.isFailure()}
+	return predicate{text: text + " (" + last.causeText() + ")", namesFailure: last.isFailure()}
 }
 
 func instancePredicate(events []*Event) predicate {
@@ -397,7 +397,7 @@ func problemClauses(events []*Event) []string {
 // callerClauses describes the incident's effect on calls. It returns remarks such as the longest wait, and a clause with the
 // number of failed calls, or "". If no call was counted, the only possible remark is that a router's count is lost.
 func (g *eventGroup) callerClauses(uncounted []string) (remarks []string, failed string) {
-	if !g.departed || g.callers.Calls == 0 {
+	if !g.disrupted || g.callers.Calls == 0 {
 		if len(uncounted) > 0 && !g.hasRouter {
 			return []string{"the count of calls at " + enumerate(uncounted) + " is lost"}, ""
 		}

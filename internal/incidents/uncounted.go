@@ -12,7 +12,7 @@ type endedRun struct {
 	joined, left time.Time
 	// hasHistory is true if the process's own history is available. lost is true if it left without a graceful shutdown; its
 	// history then ends some time before the loss.
-	known, lost bool
+	hasHistory, lost bool
 }
 
 // departures returns the router processes that have stopped or were lost, and have not rejoined.
@@ -38,7 +38,7 @@ func departures(events []*Event, histories []*History) []endedRun {
 	}
 	var out []endedRun
 	for member, run := range runs {
-		run.known = slices.ContainsFunc(histories, func(h *History) bool { return h.Member == member })
+		run.hasHistory = slices.ContainsFunc(histories, func(h *History) bool { return h.Member == member })
 		if !run.left.IsZero() {
 			out = append(out, *run)
 		}
@@ -50,9 +50,9 @@ func departures(events []*Event, histories []*History) []endedRun {
 func (g *eventGroup) uncounted(departed []endedRun) []string {
 	var routers []string
 	for _, run := range departed {
-		present := g.departed && !run.left.Before(g.first) && (run.joined.Before(g.last) || run.joined.IsZero())
-		cutShort := run.lost && run.left.Before(g.last.Add(quiet))
-		if present && (!run.known || cutShort) {
+		present := g.disrupted && !run.left.Before(g.first) && (run.joined.Before(g.last) || run.joined.IsZero())
+		cutShort := run.lost && run.left.Before(g.last.Add(quietPeriod))
+		if present && (!run.hasHistory || cutShort) {
 			routers = append(routers, run.router)
 		}
 	}

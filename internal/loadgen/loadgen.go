@@ -15,16 +15,16 @@ import (
 
 const (
 	// failureBackoff is how long a worker waits after a failed call, to avoid a tight loop.
-	afterFailure = 10 * time.Millisecond
+	failureBackoff = 10 * time.Millisecond
 	// stopTimeout is how long Stop waits for open calls.
-	ending = 10 * time.Second
+	stopTimeout = 10 * time.Second
 )
 
 // Generator runs workers, each of which makes one call after another, and records the results. The zero value is ready to
 // use.
 type Generator struct {
 	stopped atomic.Bool
-	lanes   sync.WaitGroup
+	workers sync.WaitGroup
 	open    atomic.Int64 // calls started by Offer that have no answer yet
 	buckets [64 << subBits]atomic.Uint64
 
@@ -34,10 +34,10 @@ type Generator struct {
 
 // Repeat starts a goroutine that runs call in a loop until Stop.
 func (g *Generator) Repeat(call func() error) {
-	g.lanes.Go(func() {
+	g.workers.Go(func() {
 		for !g.stopped.Load() {
 			if sent := time.Now(); !g.record(sent, call()) {
-				time.Sleep(afterFailure)
+				time.Sleep(failureBackoff)
 			}
 		}
 	})
@@ -50,7 +50,7 @@ func (g *Generator) Call(c *client.Client, check func(*client.Result) error, pro
 	var answered func(*client.Result, error)
 	next := func() {
 		if g.stopped.Load() {
-			g.lanes.Done()
+			g.workers.Done()
 			return
 		}
 		sent = time.Now()
@@ -63,10 +63,10 @@ func (g *Generator) Call(c *client.Client, check func(*client.Result) error, pro
 		if g.record(sent, err) {
 			next()
 		} else {
-			time.AfterFunc(afterFailure, next)
+			time.AfterFunc(failureBackoff, next)
 		}
 	}
-	g.lanes.Add(1)
+	g.workers.Add(1)
 	go next()
 }
 
@@ -112,12 +112,12 @@ func (g *Generator) Stop() {
 	g.stopped.Store(true)
 	ended := make(chan struct{})
 	go func() {
-		g.lanes.Wait()
+		g.workers.Wait()
 		close(ended)
 	}()
 	select {
 	case <-ended:
-	case <-time.After(ending):
+	case <-time.After(stopTimeout):
 		for range max(1, g.open.Load()) {
 			g.record(time.Time{}, errors.New("no answer came"))
 		}

@@ -16,7 +16,7 @@ var errTooManyOpen = errors.New("not sent: too many calls are open")
 // Latency is measured from the time at which a call was due, so it includes any delay in the generator itself.
 func (g *Generator) Offer(rate float64, call func(n int) error) {
 	began := time.Now()
-	g.lanes.Go(func() {
+	g.workers.Go(func() {
 		for n := 0; ; n++ {
 			due := began.Add(time.Duration(float64(n) * float64(time.Second) / rate))
 			if !g.sleepUntil(due) {
@@ -27,7 +27,7 @@ func (g *Generator) Offer(rate float64, call func(n int) error) {
 				continue
 			}
 			g.open.Add(1)
-			g.lanes.Go(func() {
+			g.workers.Go(func() {
 				defer g.open.Add(-1)
 				g.record(due, call(n))
 			})

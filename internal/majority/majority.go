@@ -62,7 +62,7 @@ type Side struct {
 	own, largest int64
 	// all holds the added routers that know their cluster size. inOwn holds the subset whose Size and MinSize are at most
 	// own.
-	all, inOwn tally
+	all, inOwn routerSet
 }
 
 // NewSide returns an empty Side for a router with the given cluster size. size is 0 with the partition policy Available.
@@ -94,10 +94,10 @@ func (s *Side) ExceedsHalfOf(size int64) bool { return 2*s.all.within(size) > si
 func (s *Side) IsComplete() bool { return s.own != 0 && s.all.within(s.largest) >= s.largest }
 
 // trackedOrdinals is the number of ordinals for which a routerSet has a bit. The operator never runs more routers than that.
-const lowNumbers = 64
+const trackedOrdinals = 64
 
 // routerSet is a set of routers. It must not allocate, because every call of an exclusive procedure builds one.
-type tally struct {
+type routerSet struct {
 	// low has a bit for each ordinal below trackedOrdinals, so that a restarted router is not counted twice.
 	low uint64
 	// high is the number of routers with ordinals of trackedOrdinals and above. highMinSize is their largest ordinal plus
@@ -106,11 +106,11 @@ type tally struct {
 	unnumbered        int64
 }
 
-func (t *tally) add(minSize int64) {
+func (t *routerSet) add(minSize int64) {
 	switch {
 	case minSize == 0:
 		t.unnumbered++
-	case minSize <= lowNumbers:
+	case minSize <= trackedOrdinals:
 		t.low |= 1 << (minSize - 1)
 	default:
 		t.high++
@@ -120,7 +120,7 @@ func (t *tally) add(minSize int64) {
 
 // within returns the number of routers whose ordinal is below size, plus those without an ordinal. The routers in t.high are
 // counted only if all their ordinals are below size.
-func (t *tally) within(size int64) int64 {
+func (t *routerSet) within(size int64) int64 {
 	count := t.unnumbered + int64(bits.OnesCount64(t.low&(1<<uint64(size)-1)))
 	if t.highMinSize <= size {
 		count += t.high

@@ -21,9 +21,9 @@ type Finding struct {
 
 // ComponentProblem returns a phrase such as "has a dot" that explains why authID cannot be a single component of a URI. It
 // returns "" if it can.
-func Flaw(authID string) string {
+func ComponentProblem(authID string) string {
 	switch {
-	case Plain(authID):
+	case IsPlainComponent(authID):
 		return ""
 	case strings.Contains(authID, "."):
 		return "has a dot"
@@ -38,13 +38,13 @@ func Warnings(realm *v1alpha1.WampRealmSpec) []Finding {
 }
 
 func authIDWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
-	confined := confinedRoles(realm)
+	confined := rolesUsingAuthID(realm)
 	for i := range realm.Principals {
 		p := &realm.Principals[i]
-		if Plain(p.AuthID) || !slices.Contains(confined, p.Role) {
+		if IsPlainComponent(p.AuthID) || !slices.Contains(confined, p.Role) {
 			continue
 		}
-		text := fmt.Sprintf("the authid %q %s, so it gets nothing from %s in the role %s", p.AuthID, Flaw(p.AuthID), Placeholder, p.Role)
+		text := fmt.Sprintf("the authid %q %s, so it gets nothing from %s in the role %s", p.AuthID, ComponentProblem(p.AuthID), Placeholder, p.Role)
 		if head, _, dotted := strings.Cut(p.AuthID, "."); dotted && head != "" {
 			text += fmt.Sprintf(", and its URIs are below those of the authid %q", head)
 		}
@@ -79,9 +79,9 @@ func authIDWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 }
 
 // rolesUsingAuthID returns the names of the roles with {authid} in a permission.
-func confinedRoles(realm *v1alpha1.WampRealmSpec) (names []string) {
+func rolesUsingAuthID(realm *v1alpha1.WampRealmSpec) (names []string) {
 	for i := range realm.Roles {
-		if slices.ContainsFunc(realm.Roles[i].Permissions, Has) {
+		if slices.ContainsFunc(realm.Roles[i].Permissions, HasAuthID) {
 			names = append(names, realm.Roles[i].Name)
 		}
 	}
@@ -135,7 +135,7 @@ func notesOnRoles(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 			}
 		}
 	}
-	if a := realm.Anonymous; a != nil && slices.Contains(confinedRoles(realm), a.Role) {
+	if a := realm.Anonymous; a != nil && slices.Contains(rolesUsingAuthID(realm), a.Role) {
 		found = append(found, Finding{Field: "spec.anonymous.role", Text: fmt.Sprintf(
 			"anonymous clients prove no authid, so they get nothing from %s in the role %s", Placeholder, a.Role)})
 	}

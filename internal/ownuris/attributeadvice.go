@@ -16,7 +16,7 @@ func attributeWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 	for i, role := range realm.Roles {
 		field := fmt.Sprintf("spec.roles[%d]", i)
 		for j, p := range role.Permissions {
-			if text := permissionFlaw(p, declared); text != "" {
+			if text := permissionProblem(p, declared); text != "" {
 				found = append(found, Finding{Field: fmt.Sprintf("%s.permissions[%d]", field, j), Text: text})
 			}
 		}
@@ -30,17 +30,17 @@ func attributeWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 			used = append(used, names[0])
 		}
 	}
-	found = append(found, flawedValues(realm.Principals, byRole)...)
+	found = append(found, unusableValues(realm.Principals, byRole)...)
 	slices.Sort(used)
 	for _, name := range slices.Compact(used) {
-		found = append(found, rivalIssuers(realm.Tokens, name, byRole)...)
+		found = append(found, overlappingIssuers(realm.Tokens, name, byRole)...)
 	}
 	return found
 }
 
 // permissionProblem explains why an {attribute:NAME} in p has no effect, or returns "". declared is the set of the realm's
 // attribute names.
-func permissionFlaw(p v1alpha1.Permission, declared map[string]bool) string {
+func permissionProblem(p v1alpha1.Permission, declared map[string]bool) string {
 	for component := range strings.SplitSeq(p.URI, ".") {
 		switch name := AttributeIn(component); {
 		case name == "" && strings.Contains(component, attributePrefix):
@@ -55,7 +55,7 @@ func permissionFlaw(p v1alpha1.Permission, declared map[string]bool) string {
 
 // unusableValues finds the principals whose attribute value cannot be a component of a URI. byRole maps each role to the
 // attribute that its permissions use. The findings are logged, so they omit the values.
-func flawedValues(principals []v1alpha1.Principal, byRole map[string]string) (found []Finding) {
+func unusableValues(principals []v1alpha1.Principal, byRole map[string]string) (found []Finding) {
 	for i := range principals {
 		p := &principals[i]
 		if p.Attributes == nil {
@@ -63,10 +63,10 @@ func flawedValues(principals []v1alpha1.Principal, byRole map[string]string) (fo
 		}
 		name := byRole[p.Role]
 		value, given := p.Attributes.Values[name]
-		if flaw := ValueFlaw(value); given && flaw != "" {
+		if problem := ValueProblem(value); given && problem != "" {
 			found = append(found, Finding{Field: fmt.Sprintf("spec.principals[%d].attributes", i), Text: fmt.Sprintf(
 				"the value of %s %s, so %s gets nothing from %s in the role %s: choose another value",
-				name, flaw, p.AuthID, AttributePlaceholder(name), p.Role)})
+				name, problem, p.AuthID, AttributePlaceholder(name), p.Role)})
 		}
 	}
 	return found
@@ -74,7 +74,7 @@ func flawedValues(principals []v1alpha1.Principal, byRole map[string]string) (fo
 
 // overlappingIssuers finds the token issuers whose users can get the same value of the attribute name as an earlier issuer's
 // users, and so share their URIs. It skips issuers that cannot assign a role that uses the attribute.
-func rivalIssuers(issuers []v1alpha1.TokenIssuer, name string, byRole map[string]string) (found []Finding) {
+func overlappingIssuers(issuers []v1alpha1.TokenIssuer, name string, byRole map[string]string) (found []Finding) {
 	first := ""
 	for i := range issuers {
 		t := &issuers[i]

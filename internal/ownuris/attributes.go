@@ -51,19 +51,19 @@ func AttributesOf(permissions ...v1alpha1.Permission) (names []string) {
 
 // ValueProblem returns a phrase that explains why an attribute's value cannot be a component of a URI, or "" if it can.
 // Lists and objects arrive as JSON text.
-func ValueFlaw(value string) string {
+func ValueProblem(value string) string {
 	switch {
 	case value == "":
 		return "is missing"
 	case value[0] == '[' || value[0] == '{':
 		return "is a list or an object"
 	}
-	return Flaw(value)
+	return ComponentProblem(value)
 }
 
 // EffectiveRole returns role as routers enforce it. A role's permissions may use only one attribute. If they use several,
 // all permissions with {attribute:NAME} are removed.
-func Served(role v1alpha1.Role) v1alpha1.Role {
+func EffectiveRole(role v1alpha1.Role) v1alpha1.Role {
 	if len(AttributesOf(role.Permissions...)) > 1 {
 		return without(role, HasAttribute)
 	}

@@ -25,7 +25,7 @@ func ForSnapshot(declared []v1alpha1.Role) (roles []v1alpha1.Role, annotations m
 	for _, step := range []struct {
 		annotation string
 		unknown    func(v1alpha1.Permission) bool
-	}{{AttributeRolesAnnotation, HasAttribute}, {RolesAnnotation, Has}} {
+	}{{AttributeRolesAnnotation, HasAttribute}, {RolesAnnotation, HasAuthID}} {
 		reduced := reduce(roles, step.unknown)
 		if reduced == nil {
 			continue

@@ -14,18 +14,18 @@ import (
 const Placeholder = "{authid}"
 
 // HasAuthID reports whether the permission's URI has the component {authid}.
-func Has(p v1alpha1.Permission) bool {
+func HasAuthID(p v1alpha1.Permission) bool {
 	return strings.Contains(p.URI, Placeholder) && slices.Contains(strings.Split(p.URI, "."), Placeholder)
 }
 
 // IsPlainComponent reports whether authID can be used as a single component of a URI.
-func Plain(authID string) bool {
+func IsPlainComponent(authID string) bool {
 	return authID != "" && authID != Placeholder && utf8.ValidString(authID) &&
 		!strings.ContainsFunc(authID, func(r rune) bool { return r == '.' || r == '#' || r == ' ' || !unicode.IsPrint(r) })
 }
 
 // HasPlaceholder reports whether the permission's URI has the component {authid} or {attribute:NAME}.
-func HasAny(p v1alpha1.Permission) bool { return Has(p) || HasAttribute(p) }
+func HasPlaceholder(p v1alpha1.Permission) bool { return HasAuthID(p) || HasAttribute(p) }
 
 func isPlaceholder(component string) bool {
 	return component == Placeholder || AttributeIn(component) != ""

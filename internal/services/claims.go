@@ -28,7 +28,7 @@ type Claims struct {
 	Policy v1alpha1.PartitionPolicy
 
 	realms     map[string]*entries
-	procedures map[string]*names[*v1alpha1.WampProcedure] // by realm
+	procedures map[string]*uriIndex[*v1alpha1.WampProcedure] // by realm
 }
 
 // AddService accepts a service and returns nil, or returns its conflict with a resource that was added earlier.
@@ -67,7 +67,7 @@ func (c *Claims) proceduresIn(service *v1alpha1.WampService) iter.Seq[*v1alpha1.
 		}
 		for i := range service.Spec.Procedures {
 			entry := &service.Spec.Procedures[i]
-			for procedure := range admitted.near(entry.Match, entry.URI) {
+			for procedure := range admitted.overlapCandidates(entry.Match, entry.URI) {
 				if Selects(entry, procedure.Spec.Match, procedure.Spec.URI) && !yield(procedure) {
 					return
 				}
@@ -87,11 +87,11 @@ func (c *Claims) AddProcedure(procedure *v1alpha1.WampProcedure) *Conflict {
 		}
 	}
 	if c.procedures == nil {
-		c.procedures = map[string]*names[*v1alpha1.WampProcedure]{}
+		c.procedures = map[string]*uriIndex[*v1alpha1.WampProcedure]{}
 	}
 	spec := &procedure.Spec
 	if c.procedures[spec.Realm] == nil {
-		c.procedures[spec.Realm] = &names[*v1alpha1.WampProcedure]{}
+		c.procedures[spec.Realm] = &uriIndex[*v1alpha1.WampProcedure]{}
 	}
 	c.procedures[spec.Realm].add(spec.Match, spec.URI, procedure)
 	return nil

@@ -16,13 +16,13 @@ type entry struct {
 }
 
 // entries indexes the spec.procedures of all services in one realm.
-type entries struct{ names[entry] }
+type entries struct{ uriIndex[entry] }
 
 // add adds the entries of a service.
 func (e *entries) add(service *v1alpha1.WampService) {
 	for i := range service.Spec.Procedures {
 		added := &service.Spec.Procedures[i]
-		e.names.add(added.Match, added.URI, entry{ServiceProcedure: added, service: service, position: i})
+		e.uriIndex.add(added.Match, added.URI, entry{ServiceProcedure: added, service: service, position: i})
 	}
 }
 
@@ -43,7 +43,7 @@ func (e *entries) selecting(match v1alpha1.MatchPolicy, uri string) (found []ent
 	if e == nil {
 		return nil
 	}
-	for candidate := range e.above(match, uri) {
+	for candidate := range e.covering(match, uri) {
 		if Selects(candidate.ServiceProcedure, match, uri) {
 			found = append(found, candidate)
 		}
@@ -60,13 +60,13 @@ func Selects(entry *v1alpha1.ServiceProcedure, match v1alpha1.MatchPolicy, uri s
 	case entry.Match == v1alpha1.MatchPrefix:
 		return strings.HasPrefix(uri, entry.URI)
 	case entry.Match == v1alpha1.MatchWildcard && match == v1alpha1.MatchExact:
-		return wildcardsMeet(entry.URI, uri)
+		return wildcardsOverlap(entry.URI, uri)
 	}
 	return entry.Match == match && entry.URI == uri
 }
 
 // wildcardsOverlap reports whether some URI matches both wildcard patterns. Either may be a plain URI.
-func wildcardsMeet(a, b string) bool {
+func wildcardsOverlap(a, b string) bool {
 	for {
 		componentA, restA, moreA := strings.Cut(a, ".")
 		componentB, restB, moreB := strings.Cut(b, ".")
@@ -85,7 +85,7 @@ func wildcardsMeet(a, b string) bool {
 func Overlap(a, b *v1alpha1.ServiceProcedure) bool {
 	switch {
 	case a.Match == v1alpha1.MatchWildcard && b.Match == v1alpha1.MatchWildcard:
-		return wildcardsMeet(a.URI, b.URI)
+		return wildcardsOverlap(a.URI, b.URI)
 	case a.Match == v1alpha1.MatchPrefix && b.Match == v1alpha1.MatchWildcard:
 		return v1alpha1.PrefixMeetsWildcard(a.URI, b.URI)
 	case a.Match == v1alpha1.MatchWildcard && b.Match == v1alpha1.MatchPrefix:
@@ -99,7 +99,7 @@ func (e *entries) overlapping(other *v1alpha1.ServiceProcedure) (found entry, ok
 	if e == nil {
 		return entry{}, false
 	}
-	for candidate := range e.near(other.Match, other.URI) {
+	for candidate := range e.overlapCandidates(other.Match, other.URI) {
 		if Overlap(candidate.ServiceProcedure, other) {
 			return candidate, true
 		}

@@ -13,7 +13,7 @@ import (
 // uriIndex stores values by URI or pattern, and finds the few that may overlap a given URI or pattern. It returns candidates
 // in a fixed order, possibly more than once, and the caller must check each. So n declarations can be checked against each
 // other without n² comparisons. The zero value is empty.
-type names[T any] struct {
+type uriIndex[T any] struct {
 	byName map[name][]T
 	// prefixLengths are the distinct lengths of the prefixes, ascending.
 	prefixLengths []int
@@ -27,7 +27,7 @@ type name struct {
 	match v1alpha1.MatchPolicy
 }
 
-func (n *names[T]) add(match v1alpha1.MatchPolicy, uri string, value T) {
+func (n *uriIndex[T]) add(match v1alpha1.MatchPolicy, uri string, value T) {
 	if n.byName == nil {
 		n.byName = map[name][]T{}
 		n.sorted = btree.NewG(16, func(a, b name) bool { return a.uri < b.uri || a.uri == b.uri && a.match < b.match })
@@ -48,7 +48,7 @@ func (n *names[T]) add(match v1alpha1.MatchPolicy, uri string, value T) {
 
 // covering returns the values stored under exactly this match policy and URI, and those under patterns that may cover it.
 // Each value is returned once.
-func (n *names[T]) above(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
+func (n *uriIndex[T]) covering(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
 	var lists [][]T
 	for _, length := range n.prefixLengths {
 		if length > len(uri) {
@@ -63,14 +63,14 @@ func (n *names[T]) above(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
 		lists = append(lists, n.byName[name{uri: uri, match: match}])
 	}
 	if match == v1alpha1.MatchExact {
-		lists = append(lists, n.wildcards.meeting(name{uri: uri, match: match})...)
+		lists = append(lists, n.wildcards.candidates(name{uri: uri, match: match})...)
 	}
 	return chain(lists)
 }
 
 // overlapCandidates returns the values of all URIs and patterns that may overlap the given one. For a prefix, that includes
 // all that begin with it.
-func (n *names[T]) near(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
+func (n *uriIndex[T]) overlapCandidates(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		more := true
 		each := func(values iter.Seq[T]) {
@@ -81,14 +81,14 @@ func (n *names[T]) near(match v1alpha1.MatchPolicy, uri string) iter.Seq[T] {
 				}
 			}
 		}
-		each(n.above(match, uri))
+		each(n.covering(match, uri))
 		if match == v1alpha1.MatchExact || n.sorted == nil {
 			return
 		}
 		pattern := name{uri: uri, match: match}
-		each(chain(n.wildcards.meeting(pattern)))
+		each(chain(n.wildcards.candidates(pattern)))
 		if match == v1alpha1.MatchWildcard {
-			each(chain(n.others.meeting(pattern)))
+			each(chain(n.others.candidates(pattern)))
 			return
 		}
 		n.sorted.AscendGreaterOrEqual(name{uri: uri}, func(below name) bool {
@@ -164,7 +164,7 @@ func (c *components[T]) add(added name, value T) {
 
 // candidates returns disjoint lists that together contain the values of all URIs and patterns that overlap other, and
 // possibly more.
-func (c *components[T]) meeting(other name) [][]T {
+func (c *components[T]) candidates(other name) [][]T {
 	if len(c.all) == 0 {
 		return nil
 	}

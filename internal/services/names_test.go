@@ -30,12 +30,12 @@ func TestNamesMissNoCandidate(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(500) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		var index names[*v1alpha1.ServiceProcedure]
+		var index uriIndex[*v1alpha1.ServiceProcedure]
 		var all []*v1alpha1.ServiceProcedure
 		for range 30 {
 			next := randomEntry(random)
-			near := slices.Collect(index.near(next.Match, next.URI))
-			above := slices.Collect(index.above(next.Match, next.URI))
+			near := slices.Collect(index.overlapCandidates(next.Match, next.URI))
+			above := slices.Collect(index.covering(next.Match, next.URI))
 			for _, earlier := range all {
 				if Overlap(earlier, next) && !slices.Contains(near, earlier) {
 					t.Fatalf("seed %d: %+v overlaps with %+v, and is not near it", seed, earlier, next)

@@ -29,8 +29,8 @@ type Instance struct {
 	ID int
 	// Stamp is the sequence number of the instance's current registration. Position is the Stamp of its first registration,
 	// and sets its position in the order of succession. The instance keeps it when it reconnects.
-	Stamp, Place uint64
-	Health       Health
+	Stamp, Position uint64
+	Health          Health
 	// Incomplete is true if another, at least equally healthy instance has registered more of the required procedures. The
 	// procedures that the manifest lists are compared first, then those that the latest active instance served.
 	Incomplete bool
@@ -82,7 +82,7 @@ const (
 // Compare orders instances by health, completeness, rank and then Position. The instance that sorts first should be active.
 // last is true for the invocation policy "last", which prefers the later Position.
 func Compare(a, b Instance, last bool) int {
-	order := cmp.Or(cmp.Compare(a.Place, b.Place), cmp.Compare(a.Stamp, b.Stamp), cmp.Compare(a.ID, b.ID))
+	order := cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Stamp, b.Stamp), cmp.Compare(a.ID, b.ID))
 	if last {
 		order = -order
 	}
@@ -131,15 +131,15 @@ func (a *Active) yieldsTo(standby Instance, last bool) Reason {
 		return Drained
 	case standby.Health < a.Health:
 		return Healthier
-	case standby.Health != Healthy, a.Forced && standby.Place <= a.Horizon:
+	case standby.Health != Healthy, a.Forced && standby.Position <= a.Horizon:
 		return Stay
 	case standby.Supersedes:
 		return MoreComplete
-	case standby.Incomplete && !a.Incomplete, a.Pinned && standby.Place <= a.Horizon:
+	case standby.Incomplete && !a.Incomplete, a.Pinned && standby.Position <= a.Horizon:
 		return Stay
 	case standby.Rank > a.Rank && standby.Settled:
 		return Preferred
-	case last && standby.Rank == a.Rank && standby.Place > a.Place && standby.Stamp > a.Horizon:
+	case last && standby.Rank == a.Rank && standby.Position > a.Position && standby.Stamp > a.Horizon:
 		return Newer
 	}
 	return Stay
@@ -148,7 +148,7 @@ func (a *Active) yieldsTo(standby Instance, last bool) Reason {
 // NeedsAllProcedures reports whether a change for this reason must not happen while [Missing] finds a procedure that the
 // standby lacks. The other changes happen regardless, because a user has ordered them or because they restore more important
 // service.
-func (r Reason) NeedsAll() bool {
+func (r Reason) NeedsAllProcedures() bool {
 	return r == Requested || r == Healthier || r == Preferred || r == Newer
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 func TestChoose(t *testing.T) {
-	at := func(place uint64) Instance { return Instance{ID: int(place), Stamp: place, Place: place} }
+	at := func(place uint64) Instance { return Instance{ID: int(place), Stamp: place, Position: place} }
 	with := func(i Instance, change func(*Instance)) Instance {
 		change(&i)
 		return i

@@ -4,16 +4,16 @@ import "sync"
 
 // AskAll calls ask for every router, with at most parallelism calls at a time. It returns the non-nil answers and the
 // errors, both keyed by the router's name.
-func AskAll[Router, T any](routers map[string]Router, together int, ask func(Router) (*T, error)) (map[string]*T, map[string]error) {
+func AskAll[Router, T any](routers map[string]Router, parallelism int, ask func(Router) (*T, error)) (map[string]*T, map[string]error) {
 	answers := map[string]*T{}
 	failures := map[string]error{}
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	room := make(chan struct{}, together)
+	permits := make(chan struct{}, parallelism)
 	for name, router := range routers {
-		room <- struct{}{}
+		permits <- struct{}{}
 		asking.Go(func() {
-			defer func() { <-room }()
+			defer func() { <-permits }()
 			answer, err := ask(router)
 			mu.Lock()
 			defer mu.Unlock()

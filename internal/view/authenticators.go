@@ -8,7 +8,7 @@ import (
 const (
 	// minUnanswered is the number of consecutive log-ins that an authenticator must leave unanswered before
 	// AuthenticatorSilent is reported.
-	leastUnanswered = 3
+	minUnanswered = 3
 	// AnsweringFor is how long any answer from an authenticator suppresses the problem AuthenticatorSilent.
 	AnsweringFor = 10 * time.Second
 )
@@ -40,14 +40,14 @@ func (a *Authenticator) IsAnswering(now time.Time) bool { return now.Sub(a.LastA
 
 // EvaluateAuthenticator returns a problem if the authenticator is not registered or does not answer. Refusing a log-in is an
 // answer.
-func JudgeAuthenticator(a *Authenticator, now time.Time) []Problem {
+func EvaluateAuthenticator(a *Authenticator, now time.Time) []Problem {
 	p := Problem{Subject: Subject{Realm: a.Serves}, Cause: a.Name()}
 	switch {
 	case !a.Registered:
 		p.Reason = AuthenticatorMissing
 		p.Summary = "the authenticator " + a.URI + " is not registered"
 		p.Text = fmt.Sprintf("All log-ins that need it fail. Start the program that registers %s in the realm %s.", a.URI, a.Realm)
-	case a.Unanswered >= leastUnanswered && now.Sub(a.LastUnanswered) <= RecentFor && !a.IsAnswering(now):
+	case a.Unanswered >= minUnanswered && now.Sub(a.LastUnanswered) <= RecentFor && !a.IsAnswering(now):
 		p.Reason = AuthenticatorSilent
 		p.Summary = "the authenticator " + a.URI + " does not answer"
 		p.Text = fmt.Sprintf("The last %d log-ins that needed it have failed without an answer. Check the program that registers %s in the realm %s. %s",

@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// Silence is how long a stream may be without data. A router sends an empty line every 5 s.
-	Silence = 12 * time.Second
+	// StreamIdleTimeout is how long a stream may be without data. A router sends an empty line every 5 s.
+	StreamIdleTimeout = 12 * time.Second
 	// maxResponseBytes limits the size of a response. It is large because routers before 0.6.0 list all procedures in one.
-	maxAnswer = 256 << 20
+	maxResponseBytes = 256 << 20
 	// maxErrorBytes limits how much of an error response's body is read.
-	maxRefusal = 1000
+	maxErrorBytes = 1000
 )
 
-var errSilent = fmt.Errorf("no data from the router for %.0f s", Silence.Seconds())
+var errSilent = fmt.Errorf("no data from the router for %.0f s", StreamIdleTimeout.Seconds())
 
 // Port sends a GET request to one router's admin port. path may include a query.
 type Port func(ctx context.Context, path string) (*http.Response, error)
@@ -74,7 +74,7 @@ func (port Port) open(ctx context.Context, path string) (io.ReadCloser, error) {
 		return response.Body, nil
 	}
 	defer response.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(response.Body, maxRefusal))
+	text, _ := io.ReadAll(io.LimitReader(response.Body, maxErrorBytes))
 	return nil, &StatusError{Path: withoutQuery(path), Code: response.StatusCode, Text: strings.TrimSpace(string(text))}
 }
 
@@ -85,7 +85,7 @@ func (port Port) Read(ctx context.Context, path string, out any) error {
 		return err
 	}
 	defer body.Close()
-	content, err := io.ReadAll(io.LimitReader(body, maxAnswer))
+	content, err := io.ReadAll(io.LimitReader(body, maxResponseBytes))
 	if err != nil {
 		return causeOf(ctx, err)
 	}
@@ -98,10 +98,10 @@ func (port Port) Read(ctx context.Context, path string, out any) error {
 
 // Follow decodes each JSON line of the stream at path and passes it to handle, until the stream ends or has been idle for
 // StreamIdleTimeout. It always returns an error.
-func Follow[Line any](ctx context.Context, port Port, path string, take func(*Line)) error {
+func Follow[Line any](ctx context.Context, port Port, path string, handle func(*Line)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	watchdog := time.AfterFunc(Silence, func() { cancel(errSilent) })
+	watchdog := time.AfterFunc(StreamIdleTimeout, func() { cancel(errSilent) })
 	defer watchdog.Stop()
 	body, err := port.open(ctx, path)
 	if err != nil {
@@ -114,7 +114,7 @@ func Follow[Line any](ctx context.Context, port Port, path string, take func(*Li
 		err := decoder.Decode(line)
 		switch {
 		case err == nil:
-			take(line)
+			handle(line)
 		case ctx.Err() == nil && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
 			return errors.New("the router closed the stream")
 		default:
@@ -132,7 +132,7 @@ type watchedReader struct {
 func (r watchedReader) Read(p []byte) (int, error) {
 	n, err := r.body.Read(p)
 	if n > 0 {
-		r.watchdog.Reset(Silence)
+		r.watchdog.Reset(StreamIdleTimeout)
 	}
 	return n, err
 }

@@ -12,7 +12,7 @@ import (
 //
 // These are risks, not faults: a load balancer causes them by chance, and all calls are served. So they have no Reason,
 // raise no alert, and do not fail `status --check`.
-func Concentrations(services []v1alpha1.RouterServiceState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
+func SingleRouterRisks(services []v1alpha1.RouterServiceState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
 	ready := 0
 	members := 0
 	var occupied []string

@@ -191,14 +191,14 @@ func (e *EndedCalls) Sort() {
 		declared Subject
 	}
 	sizes := map[family]int{}
-	places := make(map[CallKind]int, len(e.Groups))
+	ranks := make(map[CallKind]int, len(e.Groups))
 	for i := range e.Groups {
 		group := &e.Groups[i]
 		key := family{group.Cause, ptr.Deref(group.Declared, Subject{Realm: group.Realm})}
 		sizes[key]++
-		places[group.CallKind] = max(sizes[key], leadingGroups)
+		ranks[group.CallKind] = max(sizes[key], leadingGroups)
 	}
-	slices.SortFunc(e.Groups, func(a, b CallGroup) int { return cmp.Or(places[a.CallKind]-places[b.CallKind], newestFirst(a, b)) })
+	slices.SortFunc(e.Groups, func(a, b CallGroup) int { return cmp.Or(ranks[a.CallKind]-ranks[b.CallKind], newestFirst(a, b)) })
 }
 
 func (g *CallGroup) add(other *CallGroup) {

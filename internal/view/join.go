@@ -7,7 +7,7 @@ import (
 
 // sameCallWindow is the largest difference between the end times that the caller's and the callee's router may record for
 // one call. Matching by the call's name alone is not enough, since a restarted router reuses names.
-const sameCall = 30 * time.Second
+const sameCallWindow = 30 * time.Second
 
 // DeliveriesQuery returns the query for GET /v1/deliveries that asks which callees received the latest calls in groups.
 func DeliveriesQuery(groups []CallGroup) url.Values {
@@ -37,7 +37,7 @@ func (c *EndedCall) nameCallee(answers map[string]*Deliveries) {
 	for router, deliveries := range answers {
 		for _, name := range c.Names {
 			delivery, found := (*deliveries)[name]
-			if found && delivery.Ended.Sub(c.At).Abs() <= sameCall && delivery.Ended.After(last.Ended) {
+			if found && delivery.Ended.Sub(c.At).Abs() <= sameCallWindow && delivery.Ended.After(last.Ended) {
 				last = delivery
 				c.CalleeRouter = router
 			}

@@ -9,9 +9,9 @@ import (
 )
 
 // EvaluateProcedure returns the problems with the callees of a declared procedure that belongs to no service.
-func JudgeProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []Problem {
+func EvaluateProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []Problem {
 	subject := Subject{Realm: spec.Realm, URI: spec.URI, Match: spec.Match}
-	found := ofCallees(subject, spec, RosterOfCallees(state.Callees))
+	found := calleeProblems(subject, spec, RosterOfCallees(state.Callees))
 	if len(state.Callees) > 0 && state.Invoke != spec.Invoke {
 		found = append(found, Problem{
 			Reason: PolicyDiffers, Subject: subject, Summary: "declared with policy " + string(spec.Invoke),
@@ -23,7 +23,7 @@ func JudgeProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProc
 
 // EvaluateService returns the problems of a service as a whole. If the service has no instances, state must point to the
 // zero value.
-func JudgeService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) []Problem {
+func EvaluateService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) []Problem {
 	subject := Subject{Realm: service.Spec.Realm, Service: service.ID()}
 	spec := service.Spec.ProcedureSpec("")
 	if spec.Invoke.HasActiveCallee() && len(state.Instances) > 0 && state.Active == 0 && len(state.Limitations) > 0 {
@@ -32,11 +32,11 @@ func JudgeService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceSt
 			Text: "No instance is active. " + strings.Join(state.Limitations, " "),
 		}}
 	}
-	found := ofCallees(subject, &spec, RosterOf(state.Instances))
+	found := calleeProblems(subject, &spec, RosterOf(state.Instances))
 	if state.MissingCount > 0 && len(state.Instances) > 0 {
 		found = append(found, Problem{
 			Reason: ProceduresMissing, Subject: subject, Summary: "procedures are not served",
-			Text: fmt.Sprintf("No instance that gets calls has registered %d of its procedures: %s.", state.MissingCount, some(state.Missing)),
+			Text: fmt.Sprintf("No instance that gets calls has registered %d of its procedures: %s.", state.MissingCount, abbreviateList(state.Missing)),
 		})
 	}
 	if len(state.Limitations) > 0 {
@@ -58,8 +58,8 @@ func NeedsNoCallee(spec *v1alpha1.WampProcedureSpec) bool {
 }
 
 // calleeProblems returns a problem if a procedure's callees, or a service's instances, are missing, failing or too few.
-func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster) []Problem {
-	wanted := Wanted(spec)
+func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster) []Problem {
+	wanted := WantedCallees(spec)
 	if roster.Len() == 0 {
 		// Some autoscaled manifests use "standbys: 0" and a hold instead of scalesToZero. They must raise no problem; see
 		// Vacancy.
@@ -73,7 +73,7 @@ func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster
 		describe(roster.Unreachable, " is unreachable"), describe(roster.Ejected, " is ejected after failed calls"), describe(roster.Drained, " is drained"),
 	)
 	if len(others) > 0 {
-		why = ": " + some(others)
+		why = ": " + abbreviateList(others)
 	}
 	fit := len(roster.Fit)
 	problem := Problem{Subject: subject}
@@ -105,7 +105,7 @@ func ofCallees(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster
 		problem.Text = fmt.Sprintf("%d of the %d wanted callees can get calls%s. Start %d more, or lower spec.standbys.", fit, wanted, why, wanted-fit)
 		if len(roster.Incomplete) > 0 {
 			problem.Text = fmt.Sprintf("%d of the %d wanted instances can serve all procedures%s. Not all procedures are registered by %s. "+
-				"Finish the rollout, or mark those procedures as optional.", fit, wanted, why, some(describe(roster.Incomplete, "")))
+				"Finish the rollout, or mark those procedures as optional.", fit, wanted, why, abbreviateList(describe(roster.Incomplete, "")))
 		}
 	default:
 		return nil

@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// leastCalls is the minimum number of affected calls for which a problem is reported.
-	leastCalls = 5
+	// minAffectedCalls is the minimum number of affected calls for which a problem is reported.
+	minAffectedCalls = 5
 	// failingShare is the fraction of calls that may fail before a problem is reported. lateShare is the same for calls that
 	// exceed latencyTarget.
 	failingShare = 0.05
 	lateShare    = 0.01
 	// exampleWindow limits the example URIs in a problem's text to those that failed within this time before the latest
 	// failure.
-	namedWithin = 15 * time.Second
+	exampleWindow = 15 * time.Second
 )
 
 // CallCounts counts the recent calls of a procedure, by how they ended.
@@ -67,8 +67,8 @@ func (c *CallCounts) plus(other *CallCounts) *CallCounts {
 		ApplicationErrors: c.ApplicationErrors + other.ApplicationErrors,
 		GivenUp:           c.GivenUp + other.GivenUp,
 		Refused:           c.Refused + other.Refused,
-		Failing:           someOf(c.Failing, other.Failing...),
-		Missing:           someOf(c.Missing, other.Missing...),
+		Failing:           firstURIs(c.Failing, other.Failing...),
+		Missing:           firstURIs(c.Missing, other.Missing...),
 		LastFailed:        later(c.LastFailed, other.LastFailed),
 		LastUnserved:      later(c.LastUnserved, other.LastUnserved),
 	}
@@ -76,7 +76,7 @@ func (c *CallCounts) plus(other *CallCounts) *CallCounts {
 
 // SetExamples sets Failing, Missing, LastFailed and LastUnserved from groups. It omits the URIs of groups that ended more
 // than exampleWindow before the latest one.
-func (c *CallCounts) Name(groups []CallGroup) {
+func (c *CallCounts) SetExamples(groups []CallGroup) {
 	for i := range groups {
 		if groups[i].Cause == CauseNoCallee {
 			c.LastUnserved = later(c.LastUnserved, groups[i].Last)
@@ -87,16 +87,16 @@ func (c *CallCounts) Name(groups []CallGroup) {
 	for i := range groups {
 		group := &groups[i]
 		switch {
-		case group.Cause == CauseNoCallee && c.LastUnserved.Sub(group.Last) < namedWithin:
-			c.Missing = someOf(c.Missing, group.URI)
-		case group.Cause != CauseNoCallee && c.LastFailed.Sub(group.Last) < namedWithin:
-			c.Failing = someOf(c.Failing, group.URI)
+		case group.Cause == CauseNoCallee && c.LastUnserved.Sub(group.Last) < exampleWindow:
+			c.Missing = firstURIs(c.Missing, group.URI)
+		case group.Cause != CauseNoCallee && c.LastFailed.Sub(group.Last) < exampleWindow:
+			c.Failing = firstURIs(c.Failing, group.URI)
 		}
 	}
 }
 
 // firstURIs returns the alphabetically first three distinct URIs of uris and more.
-func someOf(uris []string, more ...string) []string {
+func firstURIs(uris []string, more ...string) []string {
 	const most = 3
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(uris, more))))
 	return all[:min(len(all), most)]
@@ -110,8 +110,10 @@ func later(a, b time.Time) time.Time {
 }
 
 // EvaluateCalls returns a problem for each threshold that a procedure's recent calls exceed: unserved, failed or slow.
-func JudgeCalls(subject Subject, recent *CallCounts) []Problem {
-	exceeds := func(n uint64, share float64) bool { return n >= leastCalls && float64(n) > share*float64(recent.All) }
+func EvaluateCalls(subject Subject, recent *CallCounts) []Problem {
+	exceeds := func(n uint64, share float64) bool {
+		return n >= minAffectedCalls && float64(n) > share*float64(recent.All)
+	}
 	var found []Problem
 	if exceeds(recent.Unserved, 0) {
 		found = append(found, callProblem(CallsUnserved, subject, recent))
@@ -127,7 +129,7 @@ func JudgeCalls(subject Subject, recent *CallCounts) []Problem {
 
 func callProblem(reason Reason, subject Subject, c *CallCounts) Problem {
 	p := Problem{Reason: reason, Subject: subject, Calls: c}
-	of := fmt.Sprintf("of the last %d calls at %s", c.All, some(c.Routers))
+	of := fmt.Sprintf("of the last %d calls at %s", c.All, abbreviateList(c.Routers))
 	switch reason {
 	case CallsUnserved:
 		p.Summary = "calls find no callee"
@@ -154,8 +156,8 @@ func calledURIs(subject Subject, uris []string) string {
 	return " They include calls of " + strings.Join(uris, ", ") + "."
 }
 
-// Gist returns the summary of a problem with its main cause. Unlike Text it stays the same while the problem lasts.
-func (p *Problem) Gist() string {
+// SummaryWithCause returns the summary of a problem with its main cause. Unlike Text it stays the same while the problem lasts.
+func (p *Problem) SummaryWithCause() string {
 	c := p.Calls
 	switch {
 	case p.Reason == RouterFull || p.Reason == CallsDenied:
@@ -218,13 +220,13 @@ func (c *CallCounts) errorURI() string {
 
 // EvaluateHangingCalls returns a problem if calls are open at unreachable instances, and the procedure has neither failover
 // nor a timeout to end them.
-func JudgeHangingCalls(spec *v1alpha1.WampProcedureSpec, instances []string, open int) []Problem {
+func EvaluateHangingCalls(spec *v1alpha1.WampProcedureSpec, instances []string, open int) []Problem {
 	if open == 0 || spec.Failover != nil || spec.Timeout != nil && spec.Timeout.Duration > 0 {
 		return nil
 	}
 	return []Problem{{
 		Reason: CallsHang, Subject: Subject{Realm: spec.Realm, URI: spec.URI, Match: spec.Match}, Summary: "calls hang at a lost callee",
 		Text: fmt.Sprintf("The host of %s does not acknowledge TCP, and the callers of %s there wait until its connection times out. "+
-			"Set failover: {} or timeout in the WampProcedure to end such calls sooner.", some(instances), count(uint64(open), "open call")),
+			"Set failover: {} or timeout in the WampProcedure to end such calls sooner.", abbreviateList(instances), pluralize(uint64(open), "open call")),
 	}}
 }

@@ -8,7 +8,7 @@ import (
 
 const (
 	// minRepeats is how many times a job must fail, or an instance crash, before a problem is reported.
-	leastRepeats = 3
+	minRepeats = 3
 	// repeatMargin is added to the expected time until the next failure, before a series of failures is considered over.
 	repeatMargin = 10 * time.Second
 	// RecentFor is how long a problem stays reported after the last denied call, unanswered log-in or refusal by a full
@@ -22,8 +22,8 @@ const (
 	MaxCrashPause = 6 * time.Minute
 )
 
-// Repeats is a series of failures of one job or instance. The zero value is empty.
-type Repeats struct {
+// FailureSeries is a series of failures of one job or instance. The zero value is empty.
+type FailureSeries struct {
 	Instance    string
 	Count       uint64
 	First, Last time.Time
@@ -32,10 +32,10 @@ type Repeats struct {
 }
 
 // Add adds a failure. After a pause of more than maxPause it begins a new series.
-func (r *Repeats) Add(instance string, at time.Time, maxPause time.Duration) {
+func (r *FailureSeries) Add(instance string, at time.Time, maxPause time.Duration) {
 	pause := at.Sub(r.Last)
 	if pause > maxPause {
-		*r = Repeats{First: at}
+		*r = FailureSeries{First: at}
 		pause = 0
 	}
 	r.Instance = instance
@@ -46,12 +46,12 @@ func (r *Repeats) Add(instance string, at time.Time, maxPause time.Duration) {
 
 // continues reports whether there have been minRepeats failures and the next may still be due. It assumes that the restart
 // backoff doubles each time.
-func (r *Repeats) continues(now time.Time, maxPause time.Duration) bool {
-	return r.Count >= leastRepeats && now.Sub(r.Last) <= min(2*r.pause+repeatMargin, maxPause)
+func (r *FailureSeries) continues(now time.Time, maxPause time.Duration) bool {
+	return r.Count >= minRepeats && now.Sub(r.Last) <= min(2*r.pause+repeatMargin, maxPause)
 }
 
 // EvaluateCrashes returns a problem if an instance keeps crashing.
-func JudgeCrashes(subject Subject, crashes *Repeats, now time.Time) []Problem {
+func EvaluateCrashes(subject Subject, crashes *FailureSeries, now time.Time) []Problem {
 	if !crashes.continues(now, MaxCrashPause) {
 		return nil
 	}
@@ -63,7 +63,7 @@ func JudgeCrashes(subject Subject, crashes *Repeats, now time.Time) []Problem {
 }
 
 // EvaluateJobFailures returns a problem if a service's background job keeps failing.
-func JudgeJobFailures(subject Subject, failures *Repeats, now time.Time) []Problem {
+func EvaluateJobFailures(subject Subject, failures *FailureSeries, now time.Time) []Problem {
 	if !failures.continues(now, MaxJobPause) {
 		return nil
 	}
@@ -91,7 +91,7 @@ func JobRefused(subject Subject, instance, uri string, since time.Time) Problem 
 
 // EvaluateDenials returns a problem if at least minAffectedCalls calls were denied after a permission was removed. groups
 // must be the subject's groups with CausePermissionRemoved.
-func JudgeDenials(subject Subject, groups []CallGroup) []Problem {
+func EvaluateDenials(subject Subject, groups []CallGroup) []Problem {
 	p := Problem{Reason: CallsDenied, Subject: subject, Summary: "calls are denied"}
 	var denied uint64
 	var most *CallGroup
@@ -105,7 +105,7 @@ func JudgeDenials(subject Subject, groups []CallGroup) []Problem {
 			p.Last = group.Last
 		}
 	}
-	if denied < leastCalls {
+	if denied < minAffectedCalls {
 		return nil
 	}
 	p.Since = most.First
@@ -123,6 +123,6 @@ func FullRouter(router, limit string, refused uint64, since, last time.Time) Pro
 	}
 	return Problem{
 		Reason: RouterFull, Router: router, Summary: router + " is full", Cause: limit, Since: since, Last: last,
-		Text: fmt.Sprintf("The router has refused %s because of %s. Raise that limit, or reduce the load.", count(refused, what), limit),
+		Text: fmt.Sprintf("The router has refused %s because of %s. Raise that limit, or reduce the load.", pluralize(refused, what), limit),
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // EvaluateRouter returns the problems in the named router's state and in its links to other routers. states maps the name of
 // each responding router to its state.
-func JudgeRouter(name string, links []v1alpha1.RouterLinkState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
+func EvaluateRouter(name string, links []v1alpha1.RouterLinkState, states map[string]*v1alpha1.RouterReplicaState) []Problem {
 	self := states[name]
 	var found []Problem
 	add := func(summary, text string, since time.Time) {
@@ -47,7 +47,7 @@ func JudgeRouter(name string, links []v1alpha1.RouterLinkState, states map[strin
 		}
 	}
 	if unseen := unseenBy(self, states); len(unseen) > 0 {
-		add("is not connected to "+some(unseen), "The ports for gossip and links (TCP and UDP 7946, TCP 7947 by default) must be open between the routers.", time.Time{})
+		add("is not connected to "+abbreviateList(unseen), "The ports for gossip and links (TCP and UDP 7946, TCP 7947 by default) must be open between the routers.", time.Time{})
 	}
 	return found
 }
@@ -66,7 +66,7 @@ func linkAdvice(l v1alpha1.RouterLinkState) string {
 // EvaluateStandalone checks routers that run without Kubernetes for the problems that the operator would otherwise report in
 // conditions. states maps the name of each responding router to its state. unlisted is the number of routers that --admin
 // omits.
-func JudgeStandalone(states map[string]*v1alpha1.RouterState, unlisted int) []Problem {
+func EvaluateStandalone(states map[string]*v1alpha1.RouterState, unlisted int) []Problem {
 	var found []Problem
 	byHash := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(states)) {
@@ -79,7 +79,7 @@ func JudgeStandalone(states map[string]*v1alpha1.RouterState, unlisted int) []Pr
 	if len(byHash) > 1 {
 		var versions []string
 		for _, names := range byHash {
-			versions = append(versions, some(names))
+			versions = append(versions, abbreviateList(names))
 		}
 		slices.Sort(versions)
 		found = append(found, Problem{
@@ -89,7 +89,7 @@ func JudgeStandalone(states map[string]*v1alpha1.RouterState, unlisted int) []Pr
 	}
 	if unlisted > 0 {
 		found = append(found, Problem{
-			Summary: "--admin lacks " + count(uint64(unlisted), "router") + " of this cluster", Text: "The calls and problems there are not shown.",
+			Summary: "--admin lacks " + pluralize(uint64(unlisted), "router") + " of this cluster", Text: "The calls and problems there are not shown.",
 		})
 	}
 	return found

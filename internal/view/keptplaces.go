@@ -65,14 +65,14 @@ func KeptPlaceNotices(all []KeptPlaces) []Problem {
 	for _, k := range all[:min(len(all), maxKeptPlaceNotices)] {
 		ago := (time.Duration(k.OldestMillis) * time.Millisecond).Truncate(time.Second)
 		text := fmt.Sprintf("Callees have not answered %s that timed out or got canceled. The oldest ended %v ago, at %q (session %d).",
-			count(uint64(k.Calls), "call"), ago, k.Instance, k.Session)
+			pluralize(uint64(k.Calls), "call"), ago, k.Instance, k.Session)
 		if k.Unbounded {
 			text += " Restart that callee if its work does not go on. With queue and timeout, routers free the places of future calls."
 		}
 		found = append(found, Problem{Reason: CallsUnanswered, Subject: k.Subject, Summary: "unanswered calls use up concurrency", Text: text})
 	}
 	if more := len(all) - len(found); more > 0 {
-		found[len(found)-1].Text += " Not shown: " + count(uint64(more), "similar notice") + "."
+		found[len(found)-1].Text += " Not shown: " + pluralize(uint64(more), "similar notice") + "."
 	}
 	return found
 }

@@ -16,10 +16,10 @@ const (
 )
 
 // sameBreakWindow is the largest difference between the times at which the two routers of a link record the same break.
-const sameBreak = 6 * time.Second
+const sameBreakWindow = 6 * time.Second
 
 // UnhealthyLink describes a link between two routers that has recently broken, or is slow.
-type LinkTrouble struct {
+type UnhealthyLink struct {
 	// Routers holds the names of the link's two routers, sorted.
 	Routers [2]string         `json:"routers"`
 	Breaks  linkhealth.Breaks `json:"breaks,omitzero"`
@@ -33,8 +33,8 @@ type LinkTrouble struct {
 func LinkEnds(a, b string) [2]string { return [2]string{min(a, b), max(a, b)} }
 
 // MergeLinks returns one entry for each pair of routers, those with the most breaks first.
-func MergeLinks(parts []LinkTrouble) []LinkTrouble {
-	var all []LinkTrouble
+func MergeLinks(parts []UnhealthyLink) []UnhealthyLink {
+	var all []UnhealthyLink
 	position := map[[2]string]int{}
 	for _, part := range parts {
 		at, seen := position[part.Routers]
@@ -49,7 +49,7 @@ func MergeLinks(parts []LinkTrouble) []LinkTrouble {
 		}
 		all[at].SlowSince = cmp.Or(all[at].SlowSince, part.SlowSince)
 	}
-	slices.SortFunc(all, func(a, b LinkTrouble) int {
+	slices.SortFunc(all, func(a, b UnhealthyLink) int {
 		return cmp.Or(cmp.Compare(b.Breaks.Count, a.Breaks.Count), slices.Compare(a.Routers[:], b.Routers[:]))
 	})
 	return all
@@ -65,14 +65,14 @@ func mergeBreaks(earlier, later linkhealth.Breaks) linkhealth.Breaks {
 		later.Count = earlier.Count
 		later.First = earlier.First
 	}
-	if later.Reason == linkhealth.Reset && later.Last.Sub(earlier.Last) <= sameBreak {
+	if later.Reason == linkhealth.Reset && later.Last.Sub(earlier.Last) <= sameBreakWindow {
 		later.Reason = earlier.Reason
 	}
 	return later
 }
 
 // LinkNotices returns notices about restarting routers, broken links and slow links. links must come from MergeLinks.
-func LinkNotices(links []LinkTrouble, now time.Time) []Problem {
+func LinkNotices(links []UnhealthyLink, now time.Time) []Problem {
 	var broken, slow []Problem
 	for _, l := range links {
 		name := fmt.Sprintf("The link between %s and %s", l.Routers[0], l.Routers[1])
@@ -80,7 +80,7 @@ func LinkNotices(links []LinkTrouble, now time.Time) []Problem {
 			cause, advice := explainBreak(l.Breaks.Reason)
 			broken = append(broken, Problem{
 				Reason:  LinkBreaks,
-				Summary: name + " broke " + count(l.Breaks.Count, "time"),
+				Summary: name + " broke " + pluralize(l.Breaks.Count, "time"),
 				Text:    "The last time, " + cause + ". Each break cancels the open calls between the two routers. " + advice,
 				Since:   l.Breaks.First,
 				Last:    l.Breaks.Last,
@@ -106,14 +106,14 @@ func firstLinkNotices(all []Problem) []Problem {
 	if len(all) <= most {
 		return all
 	}
-	all[most-1].Text += " Not shown: " + count(uint64(len(all)-most), "similar notice") + "."
+	all[most-1].Text += " Not shown: " + pluralize(uint64(len(all)-most), "similar notice") + "."
 	return all[:most]
 }
 
 // DescribeBreaks returns a clause about the breaks of a link, for an incident.
 func DescribeBreaks(routers [2]string, breaks uint64, last linkhealth.Reason) string {
 	cause, _ := explainBreak(last)
-	return fmt.Sprintf("the link between %s and %s broke %s (last: %s)", routers[0], routers[1], count(breaks, "time"), cause)
+	return fmt.Sprintf("the link between %s and %s broke %s (last: %s)", routers[0], routers[1], pluralize(breaks, "time"), cause)
 }
 
 func explainBreak(reason linkhealth.Reason) (cause, advice string) {

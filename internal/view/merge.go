@@ -21,7 +21,7 @@ type Report struct {
 }
 
 // partitionSize returns the number of cluster members that the router sees, or -1 if it is in a minority.
-func (r *Report) side() int {
+func (r *Report) partitionSize() int {
 	if r.Router.Minority {
 		return -1
 	}
@@ -72,8 +72,8 @@ func OneProcedure(key ProcedureKey, reports []Report) (Procedure, bool) {
 		session uint64
 	}
 	seen := map[id]bool{}
-	for _, speaker := range reports {
-		p, known := speaker.Procedures[key]
+	for _, report := range reports {
+		p, known := report.Procedures[key]
 		if !known {
 			continue
 		}
@@ -82,7 +82,7 @@ func OneProcedure(key ProcedureKey, reports []Report) (Procedure, bool) {
 			out.Invoke = p.Invoke
 		}
 		for _, callee := range p.Callees {
-			if callee.Replica != speaker.Name && hasReport(reports, callee.Replica) {
+			if callee.Replica != report.Name && hasReport(reports, callee.Replica) {
 				continue
 			}
 			if k := (id{callee.Replica, callee.Session}); !seen[k] {
@@ -118,7 +118,7 @@ func (p *Procedure) mergeActive(key ProcedureKey, reports []Report) {
 		if r.Procedures[key].Active == 0 {
 			continue
 		}
-		if best == nil || cmp.Or(cmp.Compare(r.side(), best.side()), cmp.Compare(since(best), since(r))) > 0 {
+		if best == nil || cmp.Or(cmp.Compare(r.partitionSize(), best.partitionSize()), cmp.Compare(since(best), since(r))) > 0 {
 			best = r
 		}
 	}

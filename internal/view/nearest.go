@@ -22,7 +22,7 @@ func (n *Nearest) Consider(candidate string) {
 	if n.URI != "" && candidate > n.URI {
 		limit--
 	}
-	for distance := limit; distance > 0 && candidate != n.typed && within(n.typed, candidate, distance); distance-- {
+	for distance := limit; distance > 0 && candidate != n.typed && withinEditDistance(n.typed, candidate, distance); distance-- {
 		n.URI = candidate
 		n.distance = distance
 	}
@@ -30,7 +30,7 @@ func (n *Nearest) Consider(candidate string) {
 
 // withinEditDistance reports whether the edit distance between a and b is at most edits. An edit inserts, deletes or
 // replaces a byte, or swaps two adjacent bytes.
-func within(a, b string, edits int) bool {
+func withinEditDistance(a, b string, edits int) bool {
 	if max(len(a)-len(b), len(b)-len(a)) > edits {
 		return false
 	}
@@ -43,8 +43,8 @@ func within(a, b string, edits int) bool {
 		return true
 	case edits == 0:
 		return false
-	case len(a) > 1 && len(b) > 1 && a[0] == b[1] && a[1] == b[0] && within(a[2:], b[2:], edits-1):
+	case len(a) > 1 && len(b) > 1 && a[0] == b[1] && a[1] == b[0] && withinEditDistance(a[2:], b[2:], edits-1):
 		return true
 	}
-	return within(a[1:], b[1:], edits-1) || within(a[1:], b, edits-1) || within(a, b[1:], edits-1)
+	return withinEditDistance(a[1:], b[1:], edits-1) || withinEditDistance(a[1:], b, edits-1) || withinEditDistance(a, b[1:], edits-1)
 }

@@ -34,7 +34,7 @@ func Notices(ended *EndedCalls, now time.Time) []Problem {
 			found = append(found, group.notice())
 		}
 		if more := len(groups) - noticesPerCause; more > 0 {
-			found[len(found)-1].Text += " Not shown: " + count(uint64(more), "similar notice") + "."
+			found[len(found)-1].Text += " Not shown: " + pluralize(uint64(more), "similar notice") + "."
 		}
 	}
 	slices.SortStableFunc(found, func(a, b Problem) int { return cmp.Compare(b.Reason, a.Reason) })
@@ -59,7 +59,7 @@ func (g *CallGroup) notice() Problem {
 	}
 	if g.Cause == CauseLoginFailed {
 		p.Summary = "log-ins fail"
-		p.Text = fmt.Sprintf("%s with the method %s ended with %s, the last one as %s.", count(g.Count, "log-in"), g.Role, g.Error, strconv.Quote(caller))
+		p.Text = fmt.Sprintf("%s with the method %s ended with %s, the last one as %s.", pluralize(g.Count, "log-in"), g.Role, g.Error, strconv.Quote(caller))
 		if hint := g.Hint(); hint != "" {
 			p.Text += " " + hint
 		}
@@ -71,7 +71,7 @@ func (g *CallGroup) notice() Problem {
 		return p
 	}
 	p.Summary = g.URI + " " + g.Cause.predicate()
-	p.Text = count(g.Count, "call")
+	p.Text = pluralize(g.Count, "call")
 	if g.Error != "" {
 		p.Text += " got " + g.Error
 	}
@@ -115,9 +115,9 @@ func (g *CallGroup) Hint() string {
 }
 
 // pluralize formats a count with its noun, such as "1 call" or "2 calls".
-func count(n uint64, one string) string {
+func pluralize(n uint64, noun string) string {
 	if n == 1 {
-		return "1 " + one
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, one)
+	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -93,20 +93,20 @@ func OverloadNotices(all []Overload) []Problem {
 	var found []Problem
 	for _, o := range all {
 		waited := time.Duration(o.BacklogMillis) * time.Millisecond
-		lasts := waited >= longWait || waited >= shortWait && o.Backlog >= leastCalls
+		lasts := waited >= longWait || waited >= shortWait && o.Backlog >= minAffectedCalls
 		if !lasts && o.RecentRefusals == 0 {
 			continue
 		}
 		var facts []string
 		if o.Backlog > 0 {
-			facts = append(facts, fmt.Sprintf("The backlog has %s, and the oldest has waited for %v.", count(uint64(o.Backlog), "call"), waited))
+			facts = append(facts, fmt.Sprintf("The backlog has %s, and the oldest has waited for %v.", pluralize(uint64(o.Backlog), "call"), waited))
 		}
 		if o.RecentRefusals > 0 {
-			facts = append(facts, fmt.Sprintf("The queue has refused %s in the last minute.", count(o.RecentRefusals, "call")))
+			facts = append(facts, fmt.Sprintf("The queue has refused %s in the last minute.", pluralize(o.RecentRefusals, "call")))
 		}
-		if o.RecentlyGivenUp >= leastCalls {
+		if o.RecentlyGivenUp >= minAffectedCalls {
 			facts = append(facts, fmt.Sprintf("Callers have given up %s in the last minute, so callees may work in vain: "+
-				"keep queue.timeout well below the time after which they give up, or let them send the option timeout.", count(o.RecentlyGivenUp, "call")))
+				"keep queue.timeout well below the time after which they give up, or let them send the option timeout.", pluralize(o.RecentlyGivenUp, "call")))
 		}
 		found = append(found, Problem{
 			Reason: Overloaded, Subject: o.Subject, Summary: "callees are at their concurrency limit",

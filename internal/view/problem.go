@@ -132,9 +132,9 @@ type Problems struct {
 	// that it does not fail `status --check`.
 	Vacancies []Vacancy `json:"vacancies,omitempty"`
 	// Jobs holds the progress of the background jobs that consume events.
-	Readings []Reading `json:"readings,omitempty"`
+	Jobs []JobProgress `json:"readings,omitempty"`
 	// Links are the links between routers that have recently broken, or are slow.
-	Links []LinkTrouble `json:"links,omitempty"`
+	Links []UnhealthyLink `json:"links,omitempty"`
 	// RetainedLosses lists the realms in which retained events were dropped within the last RetainedLossFor.
 	RetainedLosses []RetainedLoss `json:"retainedLosses,omitempty"`
 }
@@ -168,12 +168,12 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	var kept []KeptPlaces
 	var vacancies []Vacancy
 	var answering []string
-	var readings []Reading
-	var links []LinkTrouble
+	var readings []JobProgress
+	var links []UnhealthyLink
 	var losses []RetainedLoss
 	for _, answer := range answers {
 		answering = append(answering, answer.Answering...)
-		readings = append(readings, answer.Readings...)
+		readings = append(readings, answer.Jobs...)
 		losses = append(losses, answer.RetainedLosses...)
 	}
 	for _, router := range slices.Sorted(maps.Keys(answers)) {
@@ -202,14 +202,14 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	list.Overloads = MergeOverloads(overloads)
 	list.KeptPlaces = MergeKeptPlaces(kept)
 	list.Vacancies = MergeVacancies(vacancies)
-	list.Readings = MergeReadings(readings)
+	list.Jobs = MergeJobProgress(readings)
 	list.Links = MergeLinks(links)
 	list.RetainedLosses = MergeRetainedLosses(losses)
 	return list
 }
 
 // abbreviateList joins up to three names with commas, and appends "and N more" for the rest.
-func some(names []string) string {
+func abbreviateList(names []string) string {
 	const most = 3
 	if len(names) <= most {
 		return strings.Join(names, ", ")

@@ -40,7 +40,7 @@ func TestOfProcedure(t *testing.T) {
 		"single has no standby":    {v1alpha1.WampProcedureSpec{Invoke: v1alpha1.InvokeSingle}, "single", callees{{}}, nil},
 		"another policy":           {first, "last", callees{{}, {}}, []Reason{PolicyDiffers}},
 	} {
-		got := reasons(JudgeProcedure(&c.spec, &v1alpha1.RouterProcedureState{Invoke: c.invoke, Callees: c.callees}))
+		got := reasons(EvaluateProcedure(&c.spec, &v1alpha1.RouterProcedureState{Invoke: c.invoke, Callees: c.callees}))
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
@@ -61,7 +61,7 @@ func TestOfService(t *testing.T) {
 		"the active one lacks one":      {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, MissingCount: 1}, []Reason{ProceduresMissing}},
 		"beside an older router":        {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, Active: 1, Limitations: []string{"Old."}}, []Reason{GuaranteeLimited}},
 	} {
-		if got := reasons(JudgeService(service, &c.state)); !slices.Equal(got, c.want) {
+		if got := reasons(EvaluateService(service, &c.state)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
@@ -79,7 +79,7 @@ func TestOfCalls(t *testing.T) {
 		{CallCounts{All: 1000, Errors: 30, Lost: 21, Late: 11}, []Reason{CallsFail, CallsSlow}},
 		{CallCounts{All: 1000, Unserved: 5}, []Reason{CallsUnserved}},
 	} {
-		if got := reasons(JudgeCalls(Subject{}, &c.calls)); !slices.Equal(got, c.want) {
+		if got := reasons(EvaluateCalls(Subject{}, &c.calls)); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: got %v, want %v", c.calls, got, c.want)
 		}
 	}
@@ -90,7 +90,7 @@ func TestMergeListsEachProblemOnce(t *testing.T) {
 	answers := map[string]*Problems{}
 	for _, router := range []string{"a", "b"} {
 		found := []Problem{{Reason: StandbyMissing, Subject: subject}}
-		answers[router] = NewProblems(append(found, JudgeCalls(subject, &CallCounts{Routers: []string{router}, All: 10, Timeouts: 6})...))
+		answers[router] = NewProblems(append(found, EvaluateCalls(subject, &CallCounts{Routers: []string{router}, All: 10, Timeouts: 6})...))
 	}
 	got := MergeProblems(answers).Problems
 	if !slices.Equal(reasons(got), []Reason{CallsFail, StandbyMissing}) || !strings.HasPrefix(got[0].Text, "12 of the last 20 calls at a, b failed: 12 timed out.") {
@@ -113,7 +113,7 @@ func TestPoolWithOneWorker(t *testing.T) {
 		v1alpha1.InvokeRandom:     "no standby (only one worker)",
 	} {
 		state := &v1alpha1.RouterProcedureState{Invoke: invoke, Callees: make([]v1alpha1.RouterCalleeState, 1)}
-		got := JudgeProcedure(&v1alpha1.WampProcedureSpec{Invoke: invoke}, state)
+		got := EvaluateProcedure(&v1alpha1.WampProcedureSpec{Invoke: invoke}, state)
 		if len(got) != 1 || got[0].Summary != want {
 			t.Errorf("%s: got %+v, want %q", invoke, got, want)
 		}

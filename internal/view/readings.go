@@ -11,12 +11,12 @@ const (
 	// GapShownFor is how long it stays reported that a background job has missed events, or may have.
 	GapShownFor = 5 * time.Minute
 	// minBacklog is the number of unhandled events from which a background job is reported as behind.
-	leastBacklog = 10
+	minBacklog = 10
 	// warningShare is the fraction of the event history that a job's backlog may use before its notice becomes a warning.
 	// The alert WampJobFallsBehind has the same threshold.
 	warningShare = 0.5
 	// maxJobProgressNotices is the maximum number of notices that JobProgressNotices returns.
-	maxReadingNotices = 10
+	maxJobProgressNotices = 10
 
 	historyAdvice = "Raise the limit of the topic's eventHistory above the largest backlog, or make the job faster."
 )
@@ -28,7 +28,7 @@ const (
 )
 
 // JobProgress describes how far a service's background job has consumed the events of a topic or pattern.
-type Reading struct {
+type JobProgress struct {
 	Subject
 	Topic string `json:"topic"`
 	// Backlog is the number of events that the job has yet to handle.
@@ -46,14 +46,14 @@ type Reading struct {
 
 // MergeJobProgress returns one entry for each subject and topic, with the worst values reported. The result is sorted by
 // subject and topic.
-func MergeReadings(all []Reading) []Reading {
-	order := func(a, b Reading) int {
+func MergeJobProgress(all []JobProgress) []JobProgress {
+	order := func(a, b JobProgress) int {
 		return cmp.Or(
 			cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI),
 			cmp.Compare(a.Match, b.Match), cmp.Compare(a.Topic, b.Topic),
 		)
 	}
-	var merged []Reading
+	var merged []JobProgress
 	for _, r := range slices.SortedFunc(slices.Values(all), order) {
 		if len(merged) == 0 || order(merged[len(merged)-1], r) != 0 {
 			merged = append(merged, r)
@@ -73,8 +73,8 @@ func MergeReadings(all []Reading) []Reading {
 	return merged
 }
 
-// JudgeReadings returns the problems of jobs that have lost events, or would lose some if they stopped now.
-func JudgeReadings(readings []Reading, now time.Time) []Problem {
+// EvaluateJobProgress returns the problems of jobs that have lost events, or would lose some if they stopped now.
+func EvaluateJobProgress(readings []JobProgress, now time.Time) []Problem {
 	var found []Problem
 	for _, r := range readings {
 		if now.Sub(r.LastLoss) < GapShownFor {
@@ -95,11 +95,11 @@ func JudgeReadings(readings []Reading, now time.Time) []Problem {
 
 // JobProgressNotices returns notices about jobs that are behind or may have missed events, except for the cases that
 // EvaluateJobProgress reports. The largest HistoryShare comes first.
-func ReadingNotices(readings []Reading, now time.Time) []Problem {
-	byShare := func(a, b Reading) int { return cmp.Compare(b.HistoryShare, a.HistoryShare) }
+func JobProgressNotices(readings []JobProgress, now time.Time) []Problem {
+	byShare := func(a, b JobProgress) int { return cmp.Compare(b.HistoryShare, a.HistoryShare) }
 	var found []Problem
 	for _, r := range slices.SortedStableFunc(slices.Values(readings), byShare) {
-		if !r.Uncovered && (r.Backlog >= leastBacklog || r.HistoryShare > warningShare) {
+		if !r.Uncovered && (r.Backlog >= minBacklog || r.HistoryShare > warningShare) {
 			found = append(found, r.backlogNotice())
 		}
 		if now.Sub(r.LastGap) < GapShownFor && now.Sub(r.LastLoss) >= GapShownFor {
@@ -109,10 +109,10 @@ func ReadingNotices(readings []Reading, now time.Time) []Problem {
 			})
 		}
 	}
-	return found[:min(len(found), maxReadingNotices)]
+	return found[:min(len(found), maxJobProgressNotices)]
 }
 
-func (r *Reading) backlogNotice() Problem {
+func (r *JobProgress) backlogNotice() Problem {
 	p := Problem{Reason: JobBehind, Subject: r.Subject, Summary: "the job is behind", Text: r.describeBacklog()}
 	if r.HistoryShare > 0 {
 		p.Text += fmt.Sprintf(" That takes %.0f%% of the history.", 100*r.HistoryShare)
@@ -124,6 +124,6 @@ func (r *Reading) backlogNotice() Problem {
 	return p
 }
 
-func (r *Reading) describeBacklog() string {
-	return fmt.Sprintf("The job has yet to handle %s of %s.", count(uint64(r.Backlog), "event"), r.Topic)
+func (r *JobProgress) describeBacklog() string {
+	return fmt.Sprintf("The job has yet to handle %s of %s.", pluralize(uint64(r.Backlog), "event"), r.Topic)
 }

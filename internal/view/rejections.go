@@ -9,10 +9,10 @@ import (
 const (
 	// minSurplus is the margin by which a callee's rejected calls must outnumber its other calls before a problem is
 	// reported.
-	leastSurplus = 10
+	minSurplus = 10
 	// maxSurplus caps the margin of rejected calls over other calls, so that the problem clears soon after the callee
 	// recovers.
-	maxSurplus = 2 * leastSurplus
+	maxSurplus = 2 * minSurplus
 	// lastingRun is how long a streak of rejections must last to be reported if most of the callee's recent calls succeeded.
 	// A shorter streak is probably one caller's burst.
 	lastingRun = 10 * time.Second
@@ -94,8 +94,8 @@ func (r *Rejections) surplusAt(calls uint64, now time.Time) uint64 {
 func (r *Rejections) IsOver(calls uint64, now time.Time) bool { return r.surplusAt(calls, now) == 0 }
 
 // EvaluateRejections returns a problem if a callee keeps rejecting most of its calls.
-func JudgeRejections(subject Subject, instance string, r *Rejections, calls uint64, now time.Time) []Problem {
-	if r.surplusAt(calls, now) < leastSurplus {
+func EvaluateRejections(subject Subject, instance string, r *Rejections, calls uint64, now time.Time) []Problem {
+	if r.surplusAt(calls, now) < minSurplus {
 		return nil
 	}
 	mostlyGood := 2*r.count <= r.recentBefore+calls-r.before

@@ -18,7 +18,7 @@ func RestartsRepeatedly(losses linkhealth.Breaks, now time.Time) bool {
 }
 
 // restartNotices returns one notice for each router that restarts repeatedly, sorted by name.
-func restartNotices(links []LinkTrouble, now time.Time) []Problem {
+func restartNotices(links []UnhealthyLink, now time.Time) []Problem {
 	byRouter := map[string]linkhealth.Breaks{}
 	for _, l := range links {
 		for end, router := range l.Routers {
@@ -32,7 +32,7 @@ func restartNotices(links []LinkTrouble, now time.Time) []Problem {
 		losses := byRouter[router]
 		notices = append(notices, Problem{
 			Reason:  RouterRestarts,
-			Summary: router + " was lost and restarted " + count(losses.Count, "time"),
+			Summary: router + " was lost and restarted " + pluralize(losses.Count, "time"),
 			Text: "Each loss disconnects its clients and cancels their open calls. " +
 				"Check the log of its previous run, its memory limit and its node.",
 			Since: losses.First,

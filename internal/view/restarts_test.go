@@ -10,7 +10,7 @@ import (
 func TestRouterThatKeepsCrashingHasOneNotice(t *testing.T) {
 	now := time.Now()
 	lost := func(times uint64) linkhealth.Breaks { return linkhealth.Breaks{Count: times, First: now, Last: now} }
-	links := MergeLinks([]LinkTrouble{
+	links := MergeLinks([]UnhealthyLink{
 		{Routers: LinkEnds("r0", "r1"), Losses: [2]linkhealth.Breaks{0: lost(1)}},
 		{Routers: LinkEnds("r0", "r1"), Losses: [2]linkhealth.Breaks{1: lost(3)}},
 		{Routers: LinkEnds("r1", "r2"), Losses: [2]linkhealth.Breaks{0: lost(2)}},

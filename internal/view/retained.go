@@ -60,7 +60,7 @@ func RetainedNotices(losses []RetainedLoss) []Problem {
 		}
 		found = append(found, Problem{
 			Reason: l.reason(), Subject: Subject{Realm: l.Realm}, Summary: what + "s are dropped", Last: l.Last,
-			Text: fmt.Sprintf("Routers have dropped %s, the last one on %q because %s.", count(l.Events, what), l.Topic, l.Cause),
+			Text: fmt.Sprintf("Routers have dropped %s, the last one on %q because %s.", pluralize(l.Events, what), l.Topic, l.Cause),
 		})
 	}
 	return found

@@ -118,4 +118,4 @@ func (r *Roster) Available() int { return r.Healthy() + len(r.Ejected) }
 func (r *Roster) Len() int { return r.Available() + len(r.Drained) + len(r.Unreachable) }
 
 // WantedCallees returns the number of healthy callees that spec asks for: one plus spec.standbys.
-func Wanted(spec *v1alpha1.WampProcedureSpec) int { return 1 + int(ptr.Deref(spec.Standbys, 1)) }
+func WantedCallees(spec *v1alpha1.WampProcedureSpec) int { return 1 + int(ptr.Deref(spec.Standbys, 1)) }

@@ -71,8 +71,8 @@ func ServiceReports(states map[string]*v1alpha1.RouterState) (reports []Report) 
 		state := *states[name]
 		state.Procedures = nil
 		report := Report{Name: name}
-		_, heard := report.Fold(&state)
-		if heard {
+		_, applied := report.Fold(&state)
+		if applied {
 			reports = append(reports, report)
 		}
 	}
@@ -101,7 +101,7 @@ func OneService(id string, reports []Report) (Service, bool) {
 			Router:     report.Router,
 			Procedures: map[ProcedureKey]v1alpha1.RouterProcedureState{key: asProcedure(&state)},
 		})
-		if known && (best == nil || report.side() > best.side()) {
+		if known && (best == nil || report.partitionSize() > best.partitionSize()) {
 			best = report
 		}
 		for _, instance := range state.Instances {
@@ -153,7 +153,7 @@ func ServiceState(id string, reports []Report) v1alpha1.RouterServiceState {
 	var best *Report
 	for i := range reports {
 		_, known := reports[i].Services[id]
-		if known && (best == nil || reports[i].side() > best.side()) {
+		if known && (best == nil || reports[i].partitionSize() > best.partitionSize()) {
 			best = &reports[i]
 		}
 	}

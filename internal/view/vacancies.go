@@ -43,7 +43,7 @@ func expectsOneCallee(spec *v1alpha1.WampProcedureSpec) bool {
 
 // holdsWithoutStandbys reports whether spec.standbys is 0 and spec.hold is positive.
 func holdsWithoutStandbys(spec *v1alpha1.WampProcedureSpec) bool {
-	return Wanted(spec) == 1 && spec.Hold != nil && spec.Hold.Duration > 0
+	return WantedCallees(spec) == 1 && spec.Hold != nil && spec.Hold.Duration > 0
 }
 
 // MergeVacancies returns one entry for each subject, sorted by subject. It returns at most MaxProblems.
@@ -66,7 +66,7 @@ func VacancyNotices(all []Vacancy) []Problem {
 		})
 	}
 	if more := len(all) - len(found); more > 0 {
-		found[len(found)-1].Text += " Not shown: " + count(uint64(more), "similar notice") + "."
+		found[len(found)-1].Text += " Not shown: " + pluralize(uint64(more), "similar notice") + "."
 	}
 	return found
 }

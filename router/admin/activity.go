@@ -12,7 +12,7 @@ import (
 // activity serves GET /v1/activity (see v1alpha1.RouterActivity).
 func (s *Server) activity(w http.ResponseWriter, r *http.Request) {
 	if registrations, ok := registrationsIn(w, r); ok {
-		answer(w, s.cfg.Source.Activity(registrations))
+		writeJSON(w, s.cfg.Source.Activity(registrations))
 	}
 }
 
@@ -39,7 +39,7 @@ func registrationsIn(w http.ResponseWriter, r *http.Request) (ids []uint64, ok b
 
 // realms serves GET /v1/realms (see v1alpha1.RouterRealms).
 func (s *Server) realms(w http.ResponseWriter, _ *http.Request) {
-	answer(w, v1alpha1.RouterRealms{Realms: s.cfg.Source.Realms()})
+	writeJSON(w, v1alpha1.RouterRealms{Realms: s.cfg.Source.Realms()})
 }
 
 // realm serves GET /v1/realm (see v1alpha1.RouterRealm).
@@ -50,5 +50,5 @@ func (s *Server) realm(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprintf("realm %q is not served: see /v1/realms", query.Get("realm")), http.StatusNotFound)
 		return
 	}
-	answer(w, realm)
+	writeJSON(w, realm)
 }

@@ -28,12 +28,12 @@ func (s *Server) guarded(serve http.HandlerFunc) http.HandlerFunc {
 }
 
 // links serves GET /v1/links (see v1alpha1.RouterLinks).
-func (s *Server) links(w http.ResponseWriter, _ *http.Request) { answer(w, s.cfg.Source.Links()) }
+func (s *Server) links(w http.ResponseWriter, _ *http.Request) { writeJSON(w, s.cfg.Source.Links()) }
 
 // callees serves GET /v1/callees (see v1alpha1.RouterCallees).
 func (s *Server) callees(w http.ResponseWriter, r *http.Request) {
 	if key, ok := procedureIn(w, r); ok {
-		answer(w, s.cfg.Source.Callees(key))
+		writeJSON(w, s.cfg.Source.Callees(key))
 	}
 }
 
@@ -42,16 +42,16 @@ func (s *Server) callees(w http.ResponseWriter, r *http.Request) {
 func (s *Server) figures(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Query().Has("registrations") {
 		if ids, ok := registrationsIn(w, r); ok {
-			answer(w, s.cfg.Source.FiguresOf(ids, r.URL.Query().Get("callees") == "true"))
+			writeJSON(w, s.cfg.Source.FiguresOf(ids, r.URL.Query().Get("callees") == "true"))
 		}
 		return
 	}
 	if len(r.URL.Query()) == 0 {
-		answer(w, s.cfg.Source.Figures(nil))
+		writeJSON(w, s.cfg.Source.Figures(nil))
 		return
 	}
 	if key, ok := procedureIn(w, r); ok {
-		answer(w, s.cfg.Source.Figures(&key))
+		writeJSON(w, s.cfg.Source.Figures(&key))
 	}
 }
 
@@ -75,7 +75,7 @@ func procedureIn(w http.ResponseWriter, r *http.Request) (key ProcedureKey, ok b
 	return key, true
 }
 
-func answer(w http.ResponseWriter, what any) {
+func writeJSON(w http.ResponseWriter, what any) {
 	body, err := json.Marshal(what)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)

@@ -14,25 +14,25 @@ const loadInterval = time.Second
 
 // CallHeld notifies the load streams that a call has begun to wait for a procedure without callees. It
 // never blocks, and is cheap without streams.
-func (s *Server) CallHeld() { s.held.changed(nil, ProcedureKey{}) }
+func (s *Server) CallHeld() { s.loadWatchers.changed(nil, ProcedureKey{}) }
 
 // load serves GET /v1/load (see v1alpha1.RouterLoad).
 func (s *Server) load(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Query().Get("watch") != "true" {
-		answer(w, s.cfg.Source.Load())
+		writeJSON(w, s.cfg.Source.Load())
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	stream := loadStream{source: s.cfg.Source, out: lines{w: w}, last: map[ProcedureKey]v1alpha1.RouterProcedureLoad{}}
-	held := s.held.add(nil)
-	defer s.held.remove(held)
+	stream := loadStream{source: s.cfg.Source, out: lineWriter{w: w}, last: map[ProcedureKey]v1alpha1.RouterProcedureLoad{}}
+	held := s.loadWatchers.add(nil)
+	defer s.loadWatchers.remove(held)
 	stream.follow(r, held)
 }
 
 // loadStream writes the changes in load to one client of GET /v1/load?watch=true.
 type loadStream struct {
 	source Source
-	out    lines
+	out    lineWriter
 	last   map[ProcedureKey]v1alpha1.RouterProcedureLoad // the load last sent for each procedure
 	wrote  time.Time
 	// declared is the set of procedures that were declared at the last call of difference.
@@ -44,13 +44,13 @@ func (l *loadStream) follow(r *http.Request, held *watcher) {
 	if l.write(l.difference()) != nil {
 		return
 	}
-	look := time.NewTicker(loadInterval)
-	defer look.Stop()
+	ticker := time.NewTicker(loadInterval)
+	defer ticker.Stop()
 	for {
 		select {
 		case <-r.Context().Done():
 			return
-		case <-look.C:
+		case <-ticker.C:
 			line := l.difference()
 			if len(line.Procedures) == 0 && time.Since(l.wrote) < heartbeat {
 				continue
@@ -66,7 +66,7 @@ func (l *loadStream) follow(r *http.Request, held *watcher) {
 			select {
 			case <-r.Context().Done():
 				return
-			case <-time.After(coalesce):
+			case <-time.After(coalesceInterval):
 			}
 		}
 	}

@@ -15,5 +15,5 @@ func (report Report) serve(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	answer(w, what)
+	writeJSON(w, what)
 }

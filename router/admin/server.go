@@ -81,11 +81,11 @@ type Config struct {
 
 // Server is the HTTP server of the administration port.
 type Server struct {
-	cfg   Config
-	watch watchers // the streams of /v1/state
-	held  watchers // the streams of /v1/load
-	http  http.Server
-	stop  context.CancelFunc // ends the state and load streams
+	cfg           Config
+	stateWatchers watchers // the streams of /v1/state
+	loadWatchers  watchers // the streams of /v1/load
+	http          http.Server
+	stop          context.CancelFunc // ends the state and load streams
 }
 
 // New returns a server; Serve starts it.
@@ -93,8 +93,8 @@ func New(cfg Config) *Server {
 	s := &Server{cfg: cfg}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", s.healthz)
-	mux.HandleFunc("GET /readyz", report(cfg.Source.Missing, "not ready"))
-	mux.HandleFunc("GET /servingz", report(cfg.Source.NotServing, "not serving"))
+	mux.HandleFunc("GET /readyz", probeHandler(cfg.Source.Missing, "not ready"))
+	mux.HandleFunc("GET /servingz", probeHandler(cfg.Source.NotServing, "not serving"))
 	mux.Handle("GET /metrics", httpserve.ShareScrapes(promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})))
 	mux.HandleFunc("GET /v1/state", s.guarded(s.state))
 	mux.HandleFunc("GET /v1/links", s.guarded(s.links))
@@ -149,7 +149,7 @@ func (s *Server) Close(ctx context.Context) error {
 
 // Changed notifies the state streams that a procedure has changed. An empty key means that the router's own state has
 // changed. Changed never blocks, and is cheap if no stream is open.
-func (s *Server) Changed(key ProcedureKey) { s.watch.changed(s.cfg.Services, key) }
+func (s *Server) Changed(key ProcedureKey) { s.stateWatchers.changed(s.cfg.Services, key) }
 
 func (s *Server) healthz(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, "ok\n")
@@ -157,7 +157,7 @@ func (s *Server) healthz(w http.ResponseWriter, _ *http.Request) {
 
 // probeHandler returns a handler that responds with "ok" if missing returns nothing, and otherwise with status 503, verdict
 // and the returned reasons.
-func report(missing func() []string, verdict string) http.HandlerFunc {
+func probeHandler(missing func() []string, verdict string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		found := missing()
 		if len(found) == 0 {

@@ -67,11 +67,11 @@ func (s *Server) changedServices(changes *watcher, procedures map[ProcedureKey]t
 
 // noteService records a change of the service that key belongs to. It reports whether key identifies the service's election,
 // and not a procedure.
-func (w *watcher) noteService(source ServiceSource, key ProcedureKey) (itself bool) {
+func (w *watcher) noteService(source ServiceSource, key ProcedureKey) (isElection bool) {
 	if source == nil || w.wanted == nil || key.URI == "" {
 		return false
 	}
-	service, itself := source.ServiceOf(key)
+	service, isElection := source.ServiceOf(key)
 	if service == (ServiceKey{}) {
 		return false
 	}
@@ -81,12 +81,12 @@ func (w *watcher) noteService(source ServiceSource, key ProcedureKey) (itself bo
 	if !noted {
 		change.since = time.Now()
 	}
-	change.election = change.election || itself
+	change.election = change.election || isElection
 	if w.services == nil {
 		w.services = map[ServiceKey]serviceChange{}
 	}
 	w.services[service] = change
-	return itself
+	return isElection
 }
 
 func (w *watcher) takeServices() map[ServiceKey]serviceChange {

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// coalesce is the shortest time between two lines of a stream.
-	coalesce = 50 * time.Millisecond
+	// coalesceInterval is the shortest time between two lines of a stream.
+	coalesceInterval = 50 * time.Millisecond
 	// heartbeat is how often a stream without changes gets an empty line.
 	heartbeat = 5 * time.Second
 	// writeTimeout is how long a client may read nothing before its stream is closed.
@@ -28,16 +28,16 @@ func (s *Server) state(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	out := &lines{w: w}
+	out := &lineWriter{w: w}
 	scope := s.scopeOf(r.URL.Query().Get("procedures"), selection)
 	if r.URL.Query().Get("watch") != "true" {
-		_ = out.write(s.everything(scope))
+		_ = out.write(s.fullState(scope))
 		return
 	}
 	// Register before the first line is written, so that no change is missed.
-	changes := s.watch.add(scope.wanted)
-	defer s.watch.remove(changes)
-	first := s.everything(scope)
+	changes := s.stateWatchers.add(scope.wanted)
+	defer s.stateWatchers.remove(changes)
+	first := s.fullState(scope)
 	if out.write(first) != nil {
 		return
 	}
@@ -76,7 +76,7 @@ func (s *Server) scopeOf(procedures string, selection *view.Selection) scope {
 }
 
 // follow writes a line for each change, until the client disconnects or stops reading.
-func (s *Server) follow(r *http.Request, out *lines, changes *watcher, scope scope, last *v1alpha1.RouterReplicaState) {
+func (s *Server) follow(r *http.Request, out *lineWriter, changes *watcher, scope scope, last *v1alpha1.RouterReplicaState) {
 	idle := time.NewTicker(heartbeat)
 	defer idle.Stop()
 	for {
@@ -116,7 +116,7 @@ func (s *Server) withTotals(line *v1alpha1.RouterState, scope scope, last *v1alp
 	case !scope.totals || line.Router == nil:
 		return &view.State{RouterState: *line}
 	case line.Router.Documents.Hash != last.Documents.Hash:
-		return s.everything(scope)
+		return s.fullState(scope)
 	}
 	return &view.State{RouterState: *line, Totals: s.cfg.Lister.Totals()}
 }
@@ -126,14 +126,14 @@ func (s *Server) withTotals(line *v1alpha1.RouterState, scope scope, last *v1alp
 // callees join or leave.
 func pauseAfter(took time.Duration) time.Duration {
 	const idleFactor = 20
-	return min(max(coalesce, idleFactor*took), maxPause)
+	return min(max(coalesceInterval, idleFactor*took), maxPause)
 }
 
 // maxPause bounds how late the state stream reports a change.
 const maxPause = 500 * time.Millisecond
 
 // fullState returns the state of the router and of all procedures that scope selects.
-func (s *Server) everything(scope scope) *view.State {
+func (s *Server) fullState(scope scope) *view.State {
 	replica := s.cfg.Source.State()
 	state := &view.State{RouterState: v1alpha1.RouterState{Complete: true, Router: &replica}}
 	if scope.totals {
@@ -196,9 +196,9 @@ func (s *Server) difference(changes *watcher, last *v1alpha1.RouterReplicaState)
 }
 
 // lineWriter writes lines of JSON to an HTTP response, each with a write deadline.
-type lines struct{ w http.ResponseWriter }
+type lineWriter struct{ w http.ResponseWriter }
 
-func (l *lines) write(state *view.State) error {
+func (l *lineWriter) write(state *view.State) error {
 	line, err := json.Marshal(state)
 	if err != nil {
 		return err
@@ -206,6 +206,6 @@ func (l *lines) write(state *view.State) error {
 	return l.raw(append(line, '\n'))
 }
 
-func (l *lines) empty() error { return l.raw([]byte{'\n'}) }
+func (l *lineWriter) empty() error { return l.raw([]byte{'\n'}) }
 
-func (l *lines) raw(line []byte) error { return httpserve.WriteAll(l.w, line, writeTimeout) }
+func (l *lineWriter) raw(line []byte) error { return httpserve.WriteAll(l.w, line, writeTimeout) }

@@ -31,7 +31,7 @@ func TestStateStreamReportsTheFirstChangeAtOnce(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		lines := w.take()
-		if len(lines) != 2 || lines[0].after != time.Second || len(lines[0].Procedures) != 1 || lines[1].after != time.Second+coalesce || len(lines[1].Procedures) != 2 {
+		if len(lines) != 2 || lines[0].after != time.Second || len(lines[0].Procedures) != 1 || lines[1].after != time.Second+coalesceInterval || len(lines[1].Procedures) != 2 {
 			t.Errorf("%+v", lines)
 		}
 	})

@@ -18,8 +18,8 @@ const (
 	maxPlainIterations = 100_000
 )
 
-// derivation reads the parameters of the key derivation from an authenticator's answer.
-func (k *craKey) derivation(answer map[string]any) (err error) {
+// readDerivation reads the parameters of the key derivation from an authenticator's answer.
+func (k *craKey) readDerivation(answer map[string]any) (err error) {
 	if answer["salt"] == nil || answer["salt"] == "" {
 		return nil
 	}
@@ -28,10 +28,10 @@ func (k *craKey) derivation(answer map[string]any) (err error) {
 		return fmt.Errorf("its answer has a salt that is %s: write text", describeValue(answer["salt"]))
 	}
 	k.salt = salt
-	if k.iterations, err = number(answer, "iterations", 1000, maxCRAIterations); err != nil {
+	if k.iterations, err = intField(answer, "iterations", 1000, maxCRAIterations); err != nil {
 		return err
 	}
-	if k.keyLength, err = number(answer, "keylen", 32, maxCRAKeyLength); err != nil {
+	if k.keyLength, err = intField(answer, "keylen", 32, maxCRAKeyLength); err != nil {
 		return err
 	}
 	k.plain = k.iterations <= maxPlainIterations && !Derived(string(k.secret), int(k.keyLength))
@@ -39,22 +39,22 @@ func (k *craKey) derivation(answer map[string]any) (err error) {
 }
 
 // intField returns answer[field], which must be an integer from 1 to limit. It returns fallback if the field is absent.
-func number(answer map[string]any, field string, otherwise, most int64) (int64, error) {
+func intField(answer map[string]any, field string, fallback, limit int64) (int64, error) {
 	n := int64(0)
 	switch v := answer[field].(type) {
 	case nil:
-		return otherwise, nil
+		return fallback, nil
 	case int64:
 		n = v
 	case int:
 		n = int64(v)
 	case float64:
-		if v == math.Trunc(v) && math.Abs(v) <= float64(most) {
+		if v == math.Trunc(v) && math.Abs(v) <= float64(limit) {
 			n = int64(v)
 		}
 	}
-	if n < 1 || n > most {
-		return 0, fmt.Errorf("its answer has %s %s: write a whole number from 1 to %d", field, describeValue(answer[field]), most)
+	if n < 1 || n > limit {
+		return 0, fmt.Errorf("its answer has %s %s: write a whole number from 1 to %d", field, describeValue(answer[field]), limit)
 	}
 	return n, nil
 }

@@ -80,7 +80,7 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 				return Identity{AuthID: a.Guest, Method: Anonymous, Provider: static, Role: r.anonymous}, nil
 			}
 			if by := r.authenticators[Anonymous]; by != nil {
-				return r.admitUnnamed(ctx, a, by)
+				return r.admitAnonymousDynamic(ctx, a, by)
 			}
 			continue
 		case Certificate:
@@ -96,20 +96,20 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 					return id, err
 				}
 			}
-			if r.leavesNameOpen(method, a) {
-				return r.admitNameless(ctx, method, a)
+			if r.mayOmitAuthID(method, a) {
+				return r.admitWithoutAuthID(ctx, method, a)
 			}
-			if why := a.missingDetail(method); r.offered[method] && why != "" && !r.looksUpKey(method, a) {
+			if why := a.missingDetail(method); r.offered[method] && why != "" && !r.mayOmitPublicKey(method, a) {
 				missing = why
 				continue
 			}
 			known := r.find(method, a)
 			switch {
-			case known != nil && known.can(method):
+			case known != nil && known.supports(method):
 				return r.prove(method, a, known)
 			case known == nil && r.authenticators[method] != nil:
 				return r.admitDynamic(ctx, method, a)
-			case known == nil && r.offered[method] && plain.can(method):
+			case known == nil && r.offered[method] && plain.supports(method):
 				return r.prove(method, a, plain)
 			}
 		}
@@ -145,7 +145,7 @@ func (r *Realm) prove(method string, a *Attempt, p *principal) (Identity, error)
 		var key string
 		key, err = proveCryptosign(a, p)
 		ok = key != ""
-		id.basis = &basis{holds: func(p *principal) bool { return p.keys[key] }}
+		id.basis = &loginBasis{ownsCredential: func(p *principal) bool { return p.keys[key] }}
 	}
 	switch {
 	case err != nil:
@@ -170,7 +170,7 @@ func (a *Attempt) publicKey() string { return parsePublicKey(a.Extra["pubkey"]) 
 // missingDetail returns an error message if HELLO lacks a detail that method requires, and otherwise "".
 func (a *Attempt) missingDetail(method string) string {
 	switch {
-	case named(method) && a.AuthID == "":
+	case requiresAuthID(method) && a.AuthID == "":
 		return fmt.Sprintf("HELLO.Details.authid is missing: authentication by %s needs a name", method)
 	case method == Cryptosign && a.publicKey() == "":
 		return "HELLO.Details.authextra.pubkey is missing: authentication by cryptosign needs a public key of 64 hex digits"

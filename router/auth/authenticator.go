@@ -39,7 +39,7 @@ var ErrUnreachable = errors.New("the procedure could not be called")
 const runtimeError = "wamp.error.runtime_error"
 
 // authenticatorTimeout limits one call of an authenticator.
-const answerTime = 5 * time.Second
+const authenticatorTimeout = 5 * time.Second
 
 // authenticator is a procedure that authenticates clients.
 type authenticator struct {
@@ -69,7 +69,7 @@ func (by *authenticator) same(other *authenticator) bool {
 }
 
 // hasAttributeFields reports whether the authenticator is not nil and reads attributes from exactly the given fields.
-func (by *authenticator) selects(fields map[string]string) bool {
+func (by *authenticator) hasAttributeFields(fields map[string]string) bool {
 	return by != nil && maps.Equal(by.attributeFields, fields)
 }
 
@@ -93,17 +93,17 @@ func newAuthenticator(declared *v1alpha1.Authenticator, realm, method string, wa
 
 // checkDerivation warns once if the WAMP-CRA parameters that the authenticator returned differ from the declared ones.
 // Challenges for known and unknown names then differ, which reveals which names exist.
-func (by *authenticator) checkDerivation(told *craKey) {
-	same := told.salt == "" && by.cra.salt == "" ||
-		len(told.salt) == len(by.cra.salt) && told.iterations == by.cra.iterations && told.keyLength == by.cra.keyLength
+func (by *authenticator) checkDerivation(returned *craKey) {
+	same := returned.salt == "" && by.cra.salt == "" ||
+		len(returned.salt) == len(by.cra.salt) && returned.iterations == by.cra.iterations && returned.keyLength == by.cra.keyLength
 	if same || by.warn == nil || by.warned.Swap(true) {
 		return
 	}
 	answered, write := "a secret without a salt", "remove wampcra from its entry of spec.authenticators, or let it answer with a salt"
-	if told.salt != "" {
-		answered = fmt.Sprintf("a salt of %d characters with iterations %d and keylen %d", len(told.salt), told.iterations, told.keyLength)
+	if returned.salt != "" {
+		answered = fmt.Sprintf("a salt of %d characters with iterations %d and keylen %d", len(returned.salt), returned.iterations, returned.keyLength)
 		write = fmt.Sprintf("declare wampcra: {iterations: %d, keyLength: %d} in its entry of spec.authenticators, and let salts be 16 bytes in base64 (%d characters)",
-			told.iterations, told.keyLength, len(decoySalt))
+			returned.iterations, returned.keyLength, len(decoySalt))
 	}
 	by.warn(fmt.Sprintf("%v answers with %s, which differs from the declaration and reveals which names exist: %s",
 		by, answered, write))
@@ -141,8 +141,8 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 	if ticket != nil {
 		details["ticket"] = *ticket
 	}
-	args, kwargs, err := by.callInTurn(ctx, a, []any{textOrNull(r.name), r.askedName(method, a), details})
-	var no *ProcedureError
+	args, kwargs, err := by.callWithPermit(ctx, a, []any{textOrNull(r.name), r.authIDArgument(method, a), details})
+	var procErr *ProcedureError
 	var refusal *Refusal
 	switch {
 	case errors.As(err, &refusal):
@@ -150,8 +150,8 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 	case errors.Is(err, ErrUnreachable) || errors.Is(err, context.DeadlineExceeded):
 		return nil, &Refusal{
 			URI: wamp.ErrAuthenticationFailed, Message: "the authenticator is not reachable", Cause: fmt.Errorf("%v: %w", by, err), Temporary: true}
-	case errors.As(err, &no):
-		return nil, refusedBy(no)
+	case errors.As(err, &procErr):
+		return nil, refusedBy(procErr)
 	case errors.Is(err, sizelimit.ErrAnswer):
 		return nil, failed(fmt.Errorf("%v: %w", by, err), "the authenticator's answer is invalid")
 	case err != nil:
@@ -176,13 +176,13 @@ func textOrNull(text string) any {
 
 // refusedBy converts an authenticator's ERROR to the refusal that the client receives. Runtime errors are not forwarded,
 // since they may contain internal details.
-func refusedBy(no *ProcedureError) error {
-	if no.URI == "" || no.URI == runtimeError {
+func refusedBy(procErr *ProcedureError) error {
+	if procErr.URI == "" || procErr.URI == runtimeError {
 		return denied()
 	}
-	refusal := &Refusal{URI: no.URI, Message: "the authenticator refuses", Args: no.Args, Kwargs: no.Kwargs, Denied: true, Relayed: true}
-	if len(no.Args) > 0 {
-		refusal.Message = fmt.Sprint(no.Args[0])
+	refusal := &Refusal{URI: procErr.URI, Message: "the authenticator refuses", Args: procErr.Args, Kwargs: procErr.Kwargs, Denied: true, Relayed: true}
+	if len(procErr.Args) > 0 {
+		refusal.Message = fmt.Sprint(procErr.Args[0])
 	}
 	return refusal
 }
@@ -195,7 +195,7 @@ const (
 )
 
 // callWithPermit waits for a permit from Attempt.AwaitTurn, and then calls the authenticator.
-func (by *authenticator) callInTurn(ctx context.Context, a *Attempt, args []any) (answer []any, kwargs map[string]any, err error) {
+func (by *authenticator) callWithPermit(ctx context.Context, a *Attempt, args []any) (answer []any, kwargs map[string]any, err error) {
 	end := func(bool) {}
 	if a.AwaitTurn != nil {
 		if ctx, end, err = a.AwaitTurn(ctx, by.realm, by.procedure); err != nil {
@@ -213,13 +213,13 @@ func (by *authenticator) callInTurn(ctx context.Context, a *Attempt, args []any)
 // call calls the authenticator's procedure. It retries while the procedure is not registered, as when its callee restarts.
 // The retries last for a.AuthenticatorWait, and for at most half of the time until the deadline of ctx.
 func (by *authenticator) call(ctx context.Context, a *Attempt, args []any) (answer []any, kwargs map[string]any, err error) {
-	patience := a.AuthenticatorWait
+	maxWait := a.AuthenticatorWait
 	if end, ok := ctx.Deadline(); ok {
-		patience = min(patience, time.Until(end)/2)
+		maxWait = min(maxWait, time.Until(end)/2)
 	}
-	until := time.Now().Add(patience)
+	until := time.Now().Add(maxWait)
 	for {
-		asking, cancel := context.WithTimeout(ctx, answerTime)
+		asking, cancel := context.WithTimeout(ctx, authenticatorTimeout)
 		answer, kwargs, err = a.Caller.CallInternal(asking, by.realm, by.procedure, args, nil)
 		if asking.Err() != nil && err != nil {
 			err = fmt.Errorf("%w: %w", ErrUnreachable, err)
@@ -335,16 +335,16 @@ func (r *Realm) joinedRealm(by *authenticator, a *Attempt, answered any) (*Realm
 func (v *verdict) identity(a *Attempt, method string) Identity {
 	id := Identity{
 		Realm: v.realm, AuthID: orElse(v.authID, orElse(a.name(), a.Guest)), Method: method, Provider: dynamic, Role: v.role, Extra: v.extra,
-		Attributes: v.attributes, basis: &basis{vouched: v.vouchesForName(a, method)},
+		Attributes: v.attributes, basis: &loginBasis{vouched: v.vouchesForName(a, method)},
 	}
 	if fields := v.attributeFields; len(fields) > 0 {
-		id.basis.again = func(now *Realm) bool { return now.authenticators[method].selects(fields) }
+		id.basis.recheck = func(now *Realm) bool { return now.authenticators[method].hasAttributeFields(fields) }
 	}
 	return id
 }
 
-// admitUnnamed authenticates an anonymous client by an authenticator.
-func (r *Realm) admitUnnamed(ctx context.Context, a *Attempt, by *authenticator) (Identity, error) {
+// admitAnonymousDynamic authenticates an anonymous client by an authenticator.
+func (r *Realm) admitAnonymousDynamic(ctx context.Context, a *Attempt, by *authenticator) (Identity, error) {
 	v, err := r.ask(ctx, by, Anonymous, a, nil)
 	if err != nil {
 		return Identity{}, err

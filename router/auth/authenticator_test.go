@@ -171,7 +171,7 @@ func TestAuthenticatorHasItsTime(t *testing.T) {
 		attempt.Caller = silent{}
 		began := time.Now()
 		_, err := r.Admit(t.Context(), attempt)
-		if took := time.Since(began); uriOf(err) != wamp.ErrAuthenticationFailed || took != answerTime {
+		if took := time.Since(began); uriOf(err) != wamp.ErrAuthenticationFailed || took != authenticatorTimeout {
 			t.Errorf("%v after %v", err, took)
 		}
 	})

@@ -43,7 +43,7 @@ func (r *Role) HasAuthorizer() bool { return r != nil && r.authorizer != nil }
 // Asks returns the authorizer to ask about a URI or pattern. It returns nil if the role has no authorizer, or if a
 // permission matches any URI of the pattern. Permissions then decide on the whole pattern.
 func (r *Role) Asks(match wamp.Match, uri string) *Authorizer {
-	if r == nil || r.authorizer == nil || r.decides(match, uri) {
+	if r == nil || r.authorizer == nil || r.anyPermissionMatches(match, uri) {
 		return nil
 	}
 	return r.authorizer
@@ -63,7 +63,7 @@ func (r *Role) AsksAboutRest(match wamp.Match, uri string) *Authorizer {
 	if match == wamp.Wildcard {
 		head = v1alpha1.LiteralHead(uri)
 		for i := range r.wildcard {
-			if _, covers := wildcardsMeet(r.wildcard[i].components, components); covers {
+			if _, covers := wildcardsOverlap(r.wildcard[i].components, components); covers {
 				return nil
 			}
 		}
@@ -83,7 +83,7 @@ func (r *Role) Keeps(action Action, match wamp.Match, uri string) bool {
 
 // anyPermissionMatches reports whether a permission of the role matches uri or, if uri is a pattern, any URI of that
 // pattern.
-func (r *Role) decides(match wamp.Match, uri string) bool {
+func (r *Role) anyPermissionMatches(match wamp.Match, uri string) bool {
 	if _, exact := r.exact[uri]; exact && match == wamp.Exact {
 		return true
 	}
@@ -113,10 +113,10 @@ func (r *Role) decides(match wamp.Match, uri string) bool {
 				return true
 			}
 		default:
-			if meet, _ := wildcardsMeet(w.components, strings.Split(uri, ".")); meet {
+			if meet, _ := wildcardsOverlap(w.components, strings.Split(uri, ".")); meet {
 				return true
 			}
 		}
 	}
-	return r.unfilled.forSomeValue(match, uri, func(filled *Role) bool { return filled.decides(match, uri) })
+	return r.unfilled.forSomeValue(match, uri, func(filled *Role) bool { return filled.anyPermissionMatches(match, uri) })
 }

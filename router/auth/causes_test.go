@@ -47,7 +47,7 @@ func TestRefusalOfATokenNamesItsCause(t *testing.T) {
 		withHeader(`{"alg":"HS256"}`):                "HS256",
 		withHeader(`{"alg":"HS512","kid":"shared"}`): "HS512",
 	} {
-		got := admitted(r.admitToken(t.Context(), &Attempt{}, r.tokens.of(token), token))
+		got := admitted(r.admitToken(t.Context(), &Attempt{}, r.tokens.issuerFor(token), token))
 		if !strings.HasPrefix(got, wamp.ErrAuthenticationDenied) || !strings.Contains(got, want) {
 			t.Errorf("got %q, want a denial with %q", got, want)
 		}

@@ -90,7 +90,7 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 		p = r.order[first]
 	}
 	id := p.identity(Certificate)
-	id.basis = &basis{holds: holds}
+	id.basis = &loginBasis{ownsCredential: holds}
 	return id, true
 }
 

@@ -15,7 +15,7 @@ import (
 const maxToken = 16 << 10
 
 // verifiedToken holds the claims of a JSON Web Token that has passed verification.
-type proof struct {
+type verifiedToken struct {
 	subject string
 	expires time.Time
 	claims  map[string]any
@@ -99,7 +99,7 @@ func (i *issuer) audiencesOf(claims map[string]any) []string {
 	return claimTexts(claims["aud"])
 }
 
-func (i *issuer) authIDOf(p *proof) string {
+func (i *issuer) authIDOf(p *verifiedToken) string {
 	authID, _ := claimAt(p.claims, i.authIDClaim).(string)
 	if authID == "" {
 		return ""
@@ -107,13 +107,13 @@ func (i *issuer) authIDOf(p *proof) string {
 	return i.authIDPrefix + authID
 }
 
-func (i *issuer) attributesOf(p *proof) (*attributes.Set, error) {
+func (i *issuer) attributesOf(p *verifiedToken) (*attributes.Set, error) {
 	return attributes.Select(i.attributeClaims, func(path string) any { return claimAt(p.claims, path) })
 }
 
 // unverifiedBy returns the name of the claim that marks the authid as not verified, or "". That name is the name of the
 // authid's claim plus "_verified", as in email_verified or phone_number_verified. For email, Entra ID uses xms_edov instead.
-func (i *issuer) unverifiedBy(p *proof) string {
+func (i *issuer) unverifiedBy(p *verifiedToken) string {
 	marks := []string{i.authIDClaim + "_verified"}
 	if i.authIDClaim == "email" {
 		marks = append(marks, "xms_edov")
@@ -130,7 +130,7 @@ func (i *issuer) unverifiedBy(p *proof) string {
 
 // roleOf returns the role that a token grants in r, or else the issuer's default role, or nil. If the token lists several
 // roles, it prefers wanted, and then follows the realm's order of declaration, because issuers list roles in no fixed order.
-func (i *issuer) roleOf(r *Realm, p *proof, wanted string) *Role {
+func (i *issuer) roleOf(r *Realm, p *verifiedToken, wanted string) *Role {
 	names := i.roleNames(p)
 	for _, name := range append([]string{wanted}, r.tokens.roles...) {
 		if role := r.roles[name]; role != nil && slices.Contains(names, name) {
@@ -140,7 +140,7 @@ func (i *issuer) roleOf(r *Realm, p *proof, wanted string) *Role {
 	return r.roles[i.role]
 }
 
-func (i *issuer) roleNames(p *proof) []string {
+func (i *issuer) roleNames(p *verifiedToken) []string {
 	if i.roleClaim == "" {
 		return nil
 	}

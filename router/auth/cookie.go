@@ -50,9 +50,9 @@ func (r *Realm) admitByCookie(ctx context.Context, claimed *Attempt, by *authent
 	}
 	id := v.identity(&a, Ticket)
 	fields := v.attributeFields
-	id.basis.again = func(now *Realm) bool {
+	id.basis.recheck = func(now *Realm) bool {
 		for _, method := range cookieMethods {
-			if current := now.authenticators[method]; current.selects(fields) && current.cookie == by.cookie {
+			if current := now.authenticators[method]; current.hasAttributeFields(fields) && current.cookie == by.cookie {
 				return true
 			}
 		}

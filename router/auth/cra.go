@@ -21,7 +21,7 @@ type craKey struct {
 }
 
 // hmacKey returns the key that signs challenges. It derives the key from the password if necessary.
-func (k *craKey) signer() []byte {
+func (k *craKey) hmacKey() []byte {
 	if !k.plain || k.salt == "" {
 		return k.secret
 	}
@@ -52,13 +52,13 @@ type craChallenge struct {
 
 // challengeProvider is the authprovider in every WAMP-CRA challenge. The client learns the real provider only after
 // authentication.
-const challenger = "wamp-router"
+const challengeProvider = "wamp-router"
 
 // proveCRA challenges the client, and reports whether it has p's secret. See the WAMP advanced profile, "Challenge Response
 // Authentication".
 func proveCRA(a *Attempt, p *principal) (bool, error) {
 	challenge, err := json.Marshal(craChallenge{
-		AuthID: p.authID, AuthRole: p.role.Name, AuthMethod: WampCRA, AuthProvider: challenger,
+		AuthID: p.authID, AuthRole: p.role.Name, AuthMethod: WampCRA, AuthProvider: challengeProvider,
 		Nonce: nonce(), Timestamp: time.Now().UTC().Format("2006-01-02T15:04:05.000Z"), Session: a.Session,
 	})
 	if err != nil {
@@ -72,7 +72,7 @@ func proveCRA(a *Attempt, p *principal) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	want := mac(p.cra.signer(), string(challenge))
+	want := mac(p.cra.hmacKey(), string(challenge))
 	got, err := base64.StdEncoding.DecodeString(answer)
 	return hmac.Equal(got, want) && err == nil, nil
 }

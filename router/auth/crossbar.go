@@ -8,13 +8,13 @@ import (
 
 // mayOmitAuthID reports whether the client has sent no authid and the authenticator may assign one, as in Crossbar.io. The
 // client's ticket is then often a token that contains the name.
-func (r *Realm) leavesNameOpen(method string, a *Attempt) bool {
+func (r *Realm) mayOmitAuthID(method string, a *Attempt) bool {
 	return r.crossbar && a.AuthID == "" && (method == Ticket || method == WampCRA) && r.authenticators[method] != nil
 }
 
 // admitWithoutAuthID asks the authenticator about a client that has sent no authid. It refuses the client unless the
 // authenticator assigns an authid.
-func (r *Realm) admitNameless(ctx context.Context, method string, a *Attempt) (Identity, error) {
+func (r *Realm) admitWithoutAuthID(ctx context.Context, method string, a *Attempt) (Identity, error) {
 	id, err := r.admitDynamic(ctx, method, a)
 	if err == nil && id.AuthID == orElse(a.name(), a.Guest) {
 		return Identity{}, &Refusal{URI: wamp.ErrNoSuchPrincipal, Message: "neither the client nor the authenticator named an authid"}
@@ -24,7 +24,7 @@ func (r *Realm) admitNameless(ctx context.Context, method string, a *Attempt) (I
 
 // authIDArgument returns the authid to pass to an authenticator. Authenticators written for Crossbar.io often echo it, so in
 // that dialect an anonymous client gets the generated name instead of the claimed one.
-func (r *Realm) askedName(method string, a *Attempt) any {
+func (r *Realm) authIDArgument(method string, a *Attempt) any {
 	switch {
 	case !r.crossbar:
 		return a.AuthID

@@ -37,7 +37,7 @@ func proveCryptosign(a *Attempt, p *principal) (string, error) {
 	}
 	for _, name := range candidates {
 		key, err := hex.DecodeString(name)
-		if err == nil && signs(key, message, answer) && p.keys[name] { // verify first, so that unknown keys take the same time
+		if err == nil && isValidSignature(key, message, answer) && p.keys[name] { // verify first, so that unknown keys take the same time
 			return name, nil
 		}
 	}
@@ -56,14 +56,14 @@ func parsePublicKey(value any) string {
 	return strings.ToLower(text)
 }
 
-// looksUpKey reports whether a client that sent its name may leave out its public key, as in Crossbar.io.
-func (r *Realm) looksUpKey(method string, a *Attempt) bool {
+// mayOmitPublicKey reports whether a client that sent its name may leave out its public key, as in Crossbar.io.
+func (r *Realm) mayOmitPublicKey(method string, a *Attempt) bool {
 	return method == Cryptosign && a.AuthID != "" && a.Extra["pubkey"] == nil && (r.crossbar || r.authenticators[Cryptosign] != nil)
 }
 
-// signs reports whether an answer, in hex, is a signature of the message, optionally followed by
+// isValidSignature reports whether an answer, in hex, is a signature of the message, optionally followed by
 // the message.
-func signs(key ed25519.PublicKey, message []byte, answer string) bool {
+func isValidSignature(key ed25519.PublicKey, message []byte, answer string) bool {
 	raw, err := hex.DecodeString(answer)
 	if err != nil || len(raw) != ed25519.SignatureSize && len(raw) != ed25519.SignatureSize+len(message) {
 		return false

@@ -78,7 +78,7 @@ func (r *Realm) template(name, method string) *principal {
 	if method != "" {
 		able = nil
 		for _, p := range r.order {
-			if p.can(method) {
+			if p.supports(method) {
 				able = append(able, p)
 			}
 		}
@@ -86,7 +86,7 @@ func (r *Realm) template(name, method string) *principal {
 	if len(able) == 0 {
 		return &principal{role: r.anyRole(name), ticket: &ticketKey{}, cra: &craKey{}, keys: map[string]bool{}}
 	}
-	return able[r.number("like\x00"+name)%uint64(len(able))]
+	return able[r.keyedHash("like\x00"+name)%uint64(len(able))]
 }
 
 // anyRole picks a role of the realm for the fake principal of an unknown name, the same for each attempt.
@@ -95,11 +95,11 @@ func (r *Realm) anyRole(name string) *Role {
 	if len(names) == 0 {
 		return &Role{}
 	}
-	return r.roles[names[r.number("role\x00"+name)%uint64(len(names))]]
+	return r.roles[names[r.keyedHash("role\x00"+name)%uint64(len(names))]]
 }
 
 // keyedHash returns a pseudo-random number that depends only on text and the realm's secret key.
-func (r *Realm) number(text string) uint64 { return binary.BigEndian.Uint64(mac(r.key, text)) }
+func (r *Realm) keyedHash(text string) uint64 { return binary.BigEndian.Uint64(mac(r.key, text)) }
 
 // fakeSalt returns random bytes in the encoding and length of another salt.
 func fakeSalt(like string, random []byte) string {

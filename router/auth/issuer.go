@@ -22,7 +22,7 @@ import (
 type issuer struct {
 	name, audience string
 	// singleAudience is true if tokens with additional audiences are refused.
-	only                           bool
+	singleAudience                 bool
 	authIDClaim, roleClaim, cookie string
 	audienceClaim, role            string
 	authIDPrefix                   string
@@ -30,10 +30,10 @@ type issuer struct {
 	attributeClaims map[string]string
 	verifier        *oidc.IDTokenVerifier
 	// keysErr is the reason why the issuer's public keys could not be loaded, or nil.
-	missing error
+	keysErr error
 	keyIDs  []string
-	// unknownKey is when a token last named a key that is not in keyIDs, in seconds since 1970.
-	unknownKey atomic.Int64
+	// unknownKeyAt is when a token last named a key that is not in keyIDs, in seconds since 1970.
+	unknownKeyAt atomic.Int64
 }
 
 // algorithms lists the accepted signature algorithms of tokens. All of them are asymmetric.
@@ -50,10 +50,10 @@ func (r *Realm) newIssuer(t *v1alpha1.TokenIssuer, secrets *secrets) *issuer {
 	if t.Attributes != nil {
 		i.attributeClaims = t.Attributes.Claims
 	}
-	place := t.KeysPlace()
-	i.use(secrets.plain(place))
-	if i.missing != nil {
-		r.problems = append(r.problems, Problem{Realm: r.name, Issuer: i.name, Message: i.missing.Error()})
+	keysRef := t.KeysPlace()
+	i.setKeys(secrets.publicValue(keysRef))
+	if i.keysErr != nil {
+		r.problems = append(r.problems, Problem{Realm: r.name, Issuer: i.name, Message: i.keysErr.Error()})
 	}
 	return i
 }
@@ -64,22 +64,22 @@ const accountMethod = "the token of a ServiceAccount"
 // newAccountIssuer returns the issuer of the tokens of ServiceAccounts. Its name, its keys and the
 // audience of the cluster are written by the operator.
 func (r *Realm) newAccountIssuer(authID string, secrets *secrets) *issuer {
-	value, err := secrets.plain(v1alpha1.ServiceAccountKeys())
+	value, err := secrets.publicValue(v1alpha1.ServiceAccountKeys())
 	var about v1alpha1.ServiceAccountIssuer
 	if err == nil {
 		err = json.Unmarshal(value, &about)
 	}
-	i := &issuer{name: about.Issuer, audience: about.Audience, only: true, authIDClaim: "sub"}
-	i.use(value, err)
-	if i.missing != nil {
-		r.problems = append(r.problems, Problem{Realm: r.name, AuthID: authID, Method: accountMethod, Message: i.missing.Error()})
+	i := &issuer{name: about.Issuer, audience: about.Audience, singleAudience: true, authIDClaim: "sub"}
+	i.setKeys(value, err)
+	if i.keysErr != nil {
+		r.problems = append(r.problems, Problem{Realm: r.name, AuthID: authID, Method: accountMethod, Message: i.keysErr.Error()})
 	}
 	return i
 }
 
 // setKeys loads the issuer's public keys from a JSON Web Key Set, and skips unusable keys. err is the error, if any, from
 // reading the set.
-func (i *issuer) use(set []byte, err error) {
+func (i *issuer) setKeys(set []byte, err error) {
 	var keys struct {
 		Keys []json.RawMessage `json:"keys"`
 	}
@@ -99,7 +99,7 @@ func (i *issuer) use(set []byte, err error) {
 	if err == nil && len(public) == 0 {
 		err = errors.New("the JSON Web Key Set has no public key for signatures")
 	}
-	i.missing = err
+	i.keysErr = err
 	i.verifier = oidc.NewVerifier(i.name, &oidc.StaticKeySet{PublicKeys: public}, &oidc.Config{
 		SupportedSigningAlgs: algorithms,
 		SkipClientIDCheck:    true, // verify checks the audience, which may be in another claim
@@ -107,16 +107,16 @@ func (i *issuer) use(set []byte, err error) {
 }
 
 // missingKeysRefusal returns the temporary refusal for tokens that arrive while the issuer's public keys are missing.
-func (i *issuer) lacksKeys() error {
+func (i *issuer) missingKeysRefusal() error {
 	return &Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router has no keys of the token's issuer", Temporary: true,
-		Cause: fmt.Errorf("issuer %s: %w", orElse(i.name, "of ServiceAccounts"), i.missing)}
+		Cause: fmt.Errorf("issuer %s: %w", orElse(i.name, "of ServiceAccounts"), i.keysErr)}
 }
 
 // verify checks a token. The error is a *Refusal.
-func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
-	if i.missing != nil {
-		i.unknownKey.Store(time.Now().Unix())
-		return nil, i.lacksKeys()
+func (i *issuer) verify(ctx context.Context, token string) (*verifiedToken, error) {
+	if i.keysErr != nil {
+		i.unknownKeyAt.Store(time.Now().Unix())
+		return nil, i.missingKeysRefusal()
 	}
 	// Check audience and expiry before the signature. An unknown key makes the client retry, which would not help with these
 	// errors.
@@ -124,7 +124,7 @@ func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
 	switch got := i.audiencesOf(claims); {
 	case !slices.Contains(got, i.audience):
 		return nil, refusedToken("the token has the audience %.300q: request one with the audience %q", strings.Join(got, " "), i.audience)
-	case i.only && len(got) != 1:
+	case i.singleAudience && len(got) != 1:
 		return nil, refusedToken("the token has the audiences %.300q: request one with the audience %q alone", got, i.audience)
 	}
 	expiry, _ := claims["exp"].(json.Number)
@@ -133,7 +133,7 @@ func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
 	}
 	verified, err := i.verifier.Verify(ctx, token)
 	if err == nil {
-		return &proof{subject: verified.Subject, expires: verified.Expiry, claims: claims}, nil
+		return &verifiedToken{subject: verified.Subject, expires: verified.Expiry, claims: claims}, nil
 	}
 	if algorithm := headerField(token, "alg"); algorithm != "" && !slices.Contains(algorithms, algorithm) {
 		return nil, refusedToken("the token has the algorithm %.20q: only signatures with a public key are accepted, such as RS256", algorithm)
@@ -142,7 +142,7 @@ func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
 		return nil, refusedToken("the claim sub of the token is not a text, which RFC 7519 requires")
 	}
 	if id := headerField(token, "kid"); id != "" && !slices.Contains(i.keyIDs, id) {
-		i.unknownKey.Store(time.Now().Unix())
+		i.unknownKeyAt.Store(time.Now().Unix())
 		return nil, &Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router does not have the key of the token yet: try again", Temporary: true,
 			Cause: fmt.Errorf("issuer %s: unknown key %.100q", i.name, id)}
 	}
@@ -153,7 +153,7 @@ func (i *issuer) verify(ctx context.Context, token string) (*proof, error) {
 // of the last such token in seconds.
 func (r *Realm) UnknownTokenKeys(yield func(issuer string, at int64) bool) {
 	for _, i := range r.tokens.all() {
-		if at := i.unknownKey.Load(); at != 0 && !yield(i.name, at) {
+		if at := i.unknownKeyAt.Load(); at != 0 && !yield(i.name, at) {
 			return
 		}
 	}

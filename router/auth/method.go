@@ -18,7 +18,7 @@ const (
 	dynamic = "dynamic" // decided by an authenticator
 )
 
-// named reports whether a method requires the client's name.
-func named(method string) bool {
+// requiresAuthID reports whether a method requires the client's name.
+func requiresAuthID(method string) bool {
 	return method == Ticket || method == WampCRA || method == SCRAM || method == oldSCRAM
 }

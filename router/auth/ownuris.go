@@ -11,7 +11,7 @@ import (
 // ProvenAuthID returns the authid if the client has proved it, and "" if it was generated or if the client was free
 // to choose it.
 func (id Identity) ProvenAuthID() string {
-	if id.Provider == dynamic && id.reliedOn().vouched || id.Provider != dynamic && id.Method != Anonymous {
+	if id.Provider == dynamic && id.basisOrZero().vouched || id.Provider != dynamic && id.Method != Anonymous {
 		return id.AuthID
 	}
 	return ""
@@ -38,14 +38,14 @@ func (r *Role) WithAuthID(authID string) *Role { return r.ForClient(authID, nil)
 // ForClient is WithAuthID for a client with attributes, which may be nil. The result also grants the permissions with
 // {attribute:NAME}, if the value of that attribute is one plain URI component.
 func (r *Role) ForClient(authID string, attributes ownuris.Attributes) *Role {
-	if r == nil || len(r.own) == 0 {
+	if r == nil || len(r.templated) == 0 {
 		return r
 	}
-	if !ownuris.Plain(authID) {
+	if !ownuris.IsPlainComponent(authID) {
 		authID = ""
 	}
 	if r.unfilled != nil && attributes != nil {
-		if value := attributes.Get(r.unfilled.attribute); ownuris.ValueFlaw(value) == "" {
+		if value := attributes.Get(r.unfilled.attribute); ownuris.ValueProblem(value) == "" {
 			return r.expand(authID, value)
 		}
 	}
@@ -63,14 +63,14 @@ func (r *Role) ForClient(authID string, attributes ownuris.Attributes) *Role {
 // expand returns a copy of r with its placeholders replaced. Permissions that need an empty authID or value are left out.
 func (r *Role) expand(authID, value string) *Role {
 	role := *r
-	role.own = nil
+	role.templated = nil
 	role.unfilled = nil
 	if r.registrable != nil {
 		role.registrable = r.registrable.expand(authID, value)
 	}
 	var exact []v1alpha1.Permission
 	var ends map[string]Action
-	for _, p := range r.own {
+	for _, p := range r.templated {
 		endsWithName := p.Match == v1alpha1.PatternPrefix && ownuris.EndsWithPlaceholder(p.URI)
 		var ok bool
 		if p.URI, ok = ownuris.Expand(p.URI, authID, value); !ok {
@@ -97,7 +97,7 @@ func (r *Role) expand(authID, value string) *Role {
 		role.exact[exact[i].URI] |= actions(&exact[i])
 	}
 	for uri, allow := range ends {
-		role.addUpToName(uri, allow)
+		role.addPlaceholderPrefix(uri, allow)
 	}
 	return &role
 }
@@ -105,7 +105,7 @@ func (r *Role) expand(authID, value string) *Role {
 // addPlaceholderPrefix adds a prefix permission whose URI ended with a placeholder, such as {authid}. As a plain prefix,
 // "user.al" would also match "user.alice". So it adds one permission for uri itself and one for the prefix uri+".", each
 // with the actions that the plain prefix would allow there.
-func (r *Role) addUpToName(uri string, allow Action) {
+func (r *Role) addPlaceholderPrefix(uri string, allow Action) {
 	asText := *r
 	asText.addPrefix(uri, allow)
 	r.exact[uri] = asText.Actions(uri)
@@ -115,14 +115,14 @@ func (r *Role) addUpToName(uri string, allow Action) {
 
 // addPrefix adds a prefix permission. It copies r.prefix first, because other roles may share that slice.
 func (r *Role) addPrefix(uri string, allow Action) {
-	added := prefix{uri, allow}
+	added := prefixPermission{uri, allow}
 	at, found := slices.BinarySearchFunc(r.prefix, added, comparePrefixes)
 	if found {
 		r.prefix = slices.Clone(r.prefix)
 		r.prefix[at].allow |= allow
 		return
 	}
-	r.prefix = slices.Concat(r.prefix[:at], []prefix{added}, r.prefix[at:])
+	r.prefix = slices.Concat(r.prefix[:at], []prefixPermission{added}, r.prefix[at:])
 }
 
 // addWildcard adds a wildcard permission. It copies r.wildcard first, because other roles may share that slice.
@@ -134,5 +134,5 @@ func (r *Role) addWildcard(uri string, allow Action) {
 		r.wildcard[at].allow |= allow
 		return
 	}
-	r.wildcard = slices.Concat(r.wildcard[:at], []wildcard{added}, r.wildcard[at:])
+	r.wildcard = slices.Concat(r.wildcard[:at], []wildcardPermission{added}, r.wildcard[at:])
 }

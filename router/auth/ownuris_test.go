@@ -54,7 +54,7 @@ func TestOwnPermissionsNeverReachAnotherDevice(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		declared := v1alpha1.Role{}
 		for len(declared.Permissions) < 3 {
-			if p := randomPermission(random, "device", ownuris.Placeholder); ownuris.Has(p) {
+			if p := randomPermission(random, "device", ownuris.Placeholder); ownuris.HasAuthID(p) {
 				declared.Permissions = append(declared.Permissions, p)
 			}
 		}

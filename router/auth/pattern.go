@@ -68,7 +68,7 @@ func (r *Role) prefixesOn(action Action, match wamp.Match, uri string) patternDe
 			covers = strings.HasPrefix(uri, q.uri)
 			overlaps = strings.HasPrefix(q.uri, uri)
 		} else {
-			overlaps, covers = r.meet(q.uri, uri), strings.HasPrefix(v1alpha1.LiteralHead(uri), q.uri)
+			overlaps, covers = r.overlap(q.uri, uri), strings.HasPrefix(v1alpha1.LiteralHead(uri), q.uri)
 		}
 		if verdict := decide(overlaps, covers, q.allow&action != 0); verdict != undecided {
 			return verdict
@@ -86,9 +86,9 @@ func (r *Role) wildcardsOn(action Action, match wamp.Match, uri string) patternD
 		q := &r.wildcard[i]
 		var overlaps, covers bool
 		if match == wamp.Prefix {
-			overlaps = r.meet(uri, q.uri)
+			overlaps = r.overlap(uri, q.uri)
 		} else {
-			overlaps, covers = wildcardsMeet(q.components, components)
+			overlaps, covers = wildcardsOverlap(q.components, components)
 		}
 		if verdict := decide(overlaps, covers, q.allow&action != 0); verdict != undecided {
 			return verdict
@@ -98,7 +98,7 @@ func (r *Role) wildcardsOn(action Action, match wamp.Match, uri string) patternD
 }
 
 // overlap reports whether some URI begins with prefix, matches wildcard, and has no exact permission.
-func (r *Role) meet(prefix, wildcard string) bool {
+func (r *Role) overlap(prefix, wildcard string) bool {
 	if !v1alpha1.PrefixMeetsWildcard(prefix, wildcard) {
 		return false
 	}
@@ -114,7 +114,7 @@ func (r *Role) meet(prefix, wildcard string) bool {
 
 // wildcardsOverlap reports whether some URI matches both wildcard patterns, and whether pattern a matches every URI of
 // pattern b.
-func wildcardsMeet(a, b []string) (meet, covers bool) {
+func wildcardsOverlap(a, b []string) (meet, covers bool) {
 	if len(a) != len(b) {
 		return false, false
 	}

@@ -29,13 +29,13 @@ func (p *principal) identity(method string) Identity {
 	return Identity{AuthID: p.authID, Method: method, Provider: static, Role: p.role, Attributes: p.attributes}
 }
 
-// stillIs reports whether the principal, which may be nil, has the name, the role and the attributes of a session.
-func (p *principal) stillIs(id Identity) bool {
+// matchesIdentity reports whether the principal, which may be nil, has the name, the role and the attributes of a session.
+func (p *principal) matchesIdentity(id Identity) bool {
 	return p != nil && p.authID == id.AuthID && p.role.Name == id.Role.Name && p.attributes.Equal(id.Attributes)
 }
 
-// can reports whether the principal has credentials for the method.
-func (p *principal) can(method string) bool {
+// supports reports whether the principal has credentials for the method.
+func (p *principal) supports(method string) bool {
 	switch method {
 	case Ticket:
 		return p.ticket != nil
@@ -105,7 +105,7 @@ func (r *Realm) add(declared *v1alpha1.Principal, secrets *secrets) {
 		p.certificate = compileCertificates(c)
 	}
 	for _, method := range []string{Ticket, WampCRA, SCRAM, oldSCRAM, Cryptosign, Certificate} {
-		if p.can(method) {
+		if p.supports(method) {
 			r.offered[method] = true
 		}
 	}

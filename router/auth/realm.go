@@ -88,7 +88,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 	realm.attributeNames = grants.DeclaredAttributes(r)
 	realm.ownIDs = r.Spec.IDs == v1alpha1.IDsPerSession || r.Spec.IDs == "" && realm.crossbar
 	for i := range r.Spec.Roles {
-		served := ownuris.Served(r.Spec.Roles[i])
+		served := ownuris.EffectiveRole(r.Spec.Roles[i])
 		role := compileRole(&served)
 		role.setWildcardFirst(realm.crossbar)
 		role.authorizer = newAuthorizer(served.Authorizer, realm.name)
@@ -166,27 +166,27 @@ type Identity struct {
 	Attributes *attributes.Set
 	// basis records how the log-in was verified. It is nil if all its fields are zero. It is a pointer to save memory,
 	// because every session has an Identity.
-	basis *basis
+	basis *loginBasis
 }
 
 // loginBasis records how a log-in was verified, so that the session can be checked against changed rules. It does not change
 // once the client is admitted.
-type basis struct {
+type loginBasis struct {
 	// issuer has verified the client's token. It is nil without a token.
 	issuer *issuer
 	// vouched is true if an authenticator has verified Identity.AuthID.
 	vouched bool
-	// holds reports whether the client's key or certificate still belongs to the principal.
-	holds func(p *principal) bool
+	// ownsCredential reports whether the client's key or certificate still belongs to the principal.
+	ownsCredential func(p *principal) bool
 	// recheck reports whether the realm r still accepts the client's token or signature, or reads the same attributes from
 	// the authenticator's answer. It is nil if the log-in used none of these.
-	again func(r *Realm) bool
+	recheck func(r *Realm) bool
 }
 
 // basisOrZero returns *id.basis, or the zero value if id.basis is nil.
-func (id *Identity) reliedOn() basis {
+func (id *Identity) basisOrZero() loginBasis {
 	if id.basis == nil {
-		return basis{}
+		return loginBasis{}
 	}
 	return *id.basis
 }
@@ -208,15 +208,15 @@ func (r *Realm) StillAdmits(id Identity) bool {
 		return false
 	}
 	switch {
-	case id.reliedOn().again != nil:
-		return id.basis.again(r)
+	case id.basisOrZero().recheck != nil:
+		return id.basis.recheck(r)
 	case id.Provider == dynamic:
-		return r.authenticators[id.Method].selects(nil)
+		return r.authenticators[id.Method].hasAttributeFields(nil)
 	case id.Method == Anonymous:
 		return r.anonymous != nil && r.anonymous.Name == id.Role.Name
 	}
 	p := r.principals[id.AuthID]
-	return p.stillIs(id) && p.can(id.Method) && (id.reliedOn().holds == nil || id.basis.holds(p))
+	return p.matchesIdentity(id) && p.supports(id.Method) && (id.basisOrZero().ownsCredential == nil || id.basis.ownsCredential(p))
 }
 
 func orElse(text, otherwise string) string {

@@ -5,9 +5,9 @@ import "context"
 // Renew verifies a fresh token for a session that has logged in with a token, and returns the renewed identity. The token
 // must prove the same identity as current, so only the expiry can differ. The error is a *Refusal.
 func (r *Realm) Renew(ctx context.Context, current Identity, token string) (Identity, error) {
-	by := r.tokens.of(token)
-	before := current.reliedOn().issuer
-	if by == nil || before == nil || by.name != before.name || by.only != before.only {
+	by := r.tokens.issuerFor(token)
+	before := current.basisOrZero().issuer
+	if by == nil || before == nil || by.name != before.name || by.singleAudience != before.singleAudience {
 		return Identity{}, refusedToken("this is no token of the issuer with which the session has logged in")
 	}
 	renewed, err := r.admitToken(ctx, &Attempt{AuthRole: current.Role.Name}, by, token)

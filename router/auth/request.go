@@ -12,7 +12,7 @@ import (
 // clients.
 func (r *Realm) AdmitAnonymous(ctx context.Context, a *Attempt) (Identity, error) {
 	byCookie, _ := r.sessionCookie(a)
-	if r.anonymous != nil && byCookie == nil && len(a.Methods) == 1 && !r.tokens.any() { // a token may be in a cookie
+	if r.anonymous != nil && byCookie == nil && len(a.Methods) == 1 && !r.tokens.enabled() { // a token may be in a cookie
 		return Identity{AuthID: a.Guest, Method: Anonymous, Provider: static, Role: r.anonymous}, nil
 	}
 	return r.Admit(ctx, a)
@@ -43,7 +43,7 @@ func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Ide
 	case r.authenticators[Ticket] != nil:
 		return r.admitDynamic(ctx, Ticket, a)
 	}
-	if by := r.tokens.of(ticket); by != nil {
+	if by := r.tokens.issuerFor(ticket); by != nil {
 		return r.admitToken(ctx, a, by, ticket)
 	}
 	if foreign := r.foreignToken(ticket); foreign != nil {

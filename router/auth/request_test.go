@@ -27,7 +27,7 @@ func TestTokenOfARequestNeedsNoName(t *testing.T) {
 
 func TestMissingAccountKeysClaimNoTokenWithoutAnIssuer(t *testing.T) {
 	r := withTokens(t, func(r *v1alpha1.WampRealm) { r.Namespace = "without-keys" })
-	if r.tokens.of(sign(t, issuerKey, map[string]any{"iss": nil})) != nil {
+	if r.tokens.issuerFor(sign(t, issuerKey, map[string]any{"iss": nil})) != nil {
 		t.Error("an issuer decides on the token, so no authenticator gets it")
 	}
 	pod := sign(t, issuerKey, map[string]any{"iss": kubernetes, "sub": accountPrefix + "shop:billing-pods"})

@@ -21,15 +21,15 @@ type Role struct {
 	Name     string
 	trust    *int32
 	exact    map[string]Action
-	prefix   []prefix   // longest first
-	wildcard []wildcard // most specific first
+	prefix   []prefixPermission   // longest first
+	wildcard []wildcardPermission // most specific first
 	// wildcardFirst is true if a matching wildcard permission overrides prefix permissions, as in Crossbar.io.
 	wildcardFirst bool
 
 	authorizer *Authorizer // asked if no permission matches; may be nil
 
 	// templated lists the permissions with placeholders, such as {authid}. They grant nothing until ForClient expands them.
-	own []v1alpha1.Permission
+	templated []v1alpha1.Permission
 	// unfilled handles the permissions with {attribute:NAME} while that placeholder has no value. It is nil if there are no
 	// such permissions.
 	unfilled *unfilled
@@ -38,12 +38,12 @@ type Role struct {
 	registrable *Role
 }
 
-type prefix struct {
+type prefixPermission struct {
 	uri   string
 	allow Action
 }
 
-type wildcard struct {
+type wildcardPermission struct {
 	uri        string
 	components []string // "" matches any component
 	head       int      // literal components before the first ""
@@ -56,7 +56,7 @@ func compileRole(r *v1alpha1.Role) *Role {
 	var own []v1alpha1.Permission
 	for i := range r.Permissions {
 		p := &r.Permissions[i]
-		if ownuris.HasAny(*p) {
+		if ownuris.HasPlaceholder(*p) {
 			own = append(own, *p)
 			continue
 		}
@@ -69,10 +69,10 @@ func compileRole(r *v1alpha1.Role) *Role {
 			exact[p.URI] |= actions(p)
 		}
 	}
-	role := &Role{Name: r.Name, trust: r.TrustLevel, exact: exact, own: own}
+	role := &Role{Name: r.Name, trust: r.TrustLevel, exact: exact, templated: own}
 	role.unfilled = newUnfilled(role)
 	for uri, allow := range prefixes {
-		role.prefix = append(role.prefix, prefix{uri, allow})
+		role.prefix = append(role.prefix, prefixPermission{uri, allow})
 	}
 	slices.SortFunc(role.prefix, comparePrefixes)
 	for uri, allow := range wildcards {
@@ -82,16 +82,16 @@ func compileRole(r *v1alpha1.Role) *Role {
 	return role.withRegistrable(r)
 }
 
-func comparePrefixes(a, b prefix) int {
+func comparePrefixes(a, b prefixPermission) int {
 	return cmp.Or(cmp.Compare(len(b.uri), len(a.uri)), strings.Compare(a.uri, b.uri))
 }
 
-func compareWildcards(a, b wildcard) int {
+func compareWildcards(a, b wildcardPermission) int {
 	return cmp.Or(cmp.Compare(b.head, a.head), cmp.Compare(b.literal, a.literal), slices.Compare(a.components, b.components))
 }
 
-func newWildcard(uri string, allow Action) wildcard {
-	w := wildcard{uri: uri, components: strings.Split(uri, "."), allow: allow}
+func newWildcard(uri string, allow Action) wildcardPermission {
+	w := wildcardPermission{uri: uri, components: strings.Split(uri, "."), allow: allow}
 	for _, c := range w.components {
 		if c != "" {
 			w.literal++

@@ -24,19 +24,19 @@ type secrets struct {
 // returns a random value. Errors name the Secret and key, and never contain a value.
 func (s *secrets) value(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if s.get == nil {
-		return randomSecret(), fmt.Errorf("there is no Secret %s", s.place(ref))
+		return randomSecret(), fmt.Errorf("there is no Secret %s", s.qualifiedName(ref))
 	}
 	data, ok := s.get(s.namespace, ref.Name)
 	if !ok {
-		return randomSecret(), fmt.Errorf("there is no Secret %s", s.place(ref))
+		return randomSecret(), fmt.Errorf("there is no Secret %s", s.qualifiedName(ref))
 	}
 	content, ok := data[ref.Key]
 	if !ok {
-		return randomSecret(), fmt.Errorf("the Secret %s has no key %s", s.place(ref), ref.Key)
+		return randomSecret(), fmt.Errorf("the Secret %s has no key %s", s.qualifiedName(ref), ref.Key)
 	}
 	content = bytes.TrimSpace(content)
 	if len(content) == 0 {
-		return randomSecret(), fmt.Errorf("the key %s of the Secret %s is empty", ref.Key, s.place(ref))
+		return randomSecret(), fmt.Errorf("the key %s of the Secret %s is empty", ref.Key, s.qualifiedName(ref))
 	}
 	_, _ = fmt.Fprintf(s.seen, "%d ", len(content))
 	_, _ = s.seen.Write(content)
@@ -46,7 +46,7 @@ func (s *secrets) value(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 
 // publicValue returns a value of a Secret that is not confidential, such as public keys. It leaves the value out of s.seen,
 // so that the fake principals derived from that hash do not change with it.
-func (s *secrets) plain(ref v1alpha1.SecretKeyReference) ([]byte, error) {
+func (s *secrets) publicValue(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if s.get != nil {
 		if data, ok := s.get(s.namespace, ref.Name); ok && len(data[ref.Key]) > 0 {
 			return data[ref.Key], nil
@@ -55,7 +55,7 @@ func (s *secrets) plain(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if ref.Name == v1alpha1.IssuerKeysName {
 		return nil, errors.New("the operator has not read the keys of the issuer; without an operator, set keysRef in spec.tokens")
 	}
-	return nil, fmt.Errorf("there is no Secret %s with the key %s", s.place(ref), ref.Key)
+	return nil, fmt.Errorf("there is no Secret %s with the key %s", s.qualifiedName(ref), ref.Key)
 }
 
 // key returns the 32-byte key that ref points to, decoded from base64 or hex.
@@ -66,12 +66,12 @@ func (s *secrets) key(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	}
 	key, err := parseKey(string(text))
 	if err != nil {
-		return randomSecret(), fmt.Errorf("the key %s of the Secret %s %w", ref.Key, s.place(ref), err)
+		return randomSecret(), fmt.Errorf("the key %s of the Secret %s %w", ref.Key, s.qualifiedName(ref), err)
 	}
 	return key, nil
 }
 
-func (s *secrets) place(ref v1alpha1.SecretKeyReference) string {
+func (s *secrets) qualifiedName(ref v1alpha1.SecretKeyReference) string {
 	if s.namespace == "" {
 		return ref.Name
 	}

@@ -48,7 +48,7 @@ func (p *principal) secretsFor(q *SignedRequest) (secrets [][]byte) {
 	// A genuine webhook never targets a meta procedure, but an attacker could replay a captured webhook there.
 	diverted := q.webhook() && strings.HasPrefix(q.URI, "wamp.")
 	if p.signing == nil && p.cra != nil && !q.Ambiguous && !diverted {
-		return [][]byte{p.cra.signer()}
+		return [][]byte{p.cra.hmacKey()}
 	}
 	for _, key := range p.signing {
 		if key.scheme == q.Scheme && key.action == q.Action && (key.uri == "" || key.uri == q.URI) {
@@ -75,10 +75,10 @@ func (r *Realm) AdmitSigned(q SignedRequest) (Identity, error) {
 	}
 	q.Proves, q.URI = nil, strings.Clone(q.URI) // do not keep the request's body alive
 	id := p.identity(WampCRA)
-	id.basis = &basis{}
-	id.basis.again = func(r *Realm) bool {
+	id.basis = &loginBasis{}
+	id.basis.recheck = func(r *Realm) bool {
 		now := r.principals[q.AuthID]
-		return len(now.secretsFor(&q)) > 0 && now.stillIs(id)
+		return len(now.secretsFor(&q)) > 0 && now.matchesIdentity(id)
 	}
 	return id, nil
 }

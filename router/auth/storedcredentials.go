@@ -55,7 +55,7 @@ func readSecret(answer map[string]any) (*craKey, error) {
 		return nil, err
 	}
 	key := &craKey{secret: []byte(secret)}
-	return key, key.derivation(answer)
+	return key, key.readDerivation(answer)
 }
 
 // readKeys returns the public keys in the answer's field pubkey, or else in authorized_keys. It returns nil if both are
@@ -97,7 +97,7 @@ func (c *storedCredentials) acceptsTicket(ticket string) bool {
 		if c.cra.salt != "" && !c.cra.plain { // the secret is the derived key
 			password := *c.cra
 			password.secret, password.plain = given, true
-			given = password.signer()
+			given = password.hmacKey()
 		}
 	}
 	want, got := sha256.Sum256(stored), sha256.Sum256(given)

@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// issued is the value of Identity.Provider for clients with a token.
-const issued = "token"
+// tokenProvider is the value of Identity.Provider for clients with a token.
+const tokenProvider = "token"
 
 // tokens are the issuers whose tokens a realm accepts.
 type tokens struct {
@@ -62,8 +62,8 @@ func (r *Realm) compileTokens(declared *v1alpha1.WampRealm, secrets *secrets) {
 	}
 }
 
-// any reports whether the realm accepts tokens.
-func (t *tokens) any() bool { return len(t.issuers) > 0 || t.accounts != nil }
+// enabled reports whether the realm accepts tokens.
+func (t *tokens) enabled() bool { return len(t.issuers) > 0 || t.accounts != nil }
 
 // all returns the issuers, including that of ServiceAccounts.
 func (t *tokens) all() []*issuer {
@@ -75,7 +75,7 @@ func (t *tokens) all() []*issuer {
 
 // issuerFor returns the declared issuer that should verify token: the first whose name and audience match, or else the first
 // whose name matches. It returns nil if token is not a JWT or its issuer is not declared.
-func (t *tokens) of(token string) *issuer {
+func (t *tokens) issuerFor(token string) *issuer {
 	claimed, ok := readClaims(token)
 	if !ok {
 		return nil
@@ -105,7 +105,7 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	if err != nil {
 		return Identity{}, err
 	}
-	id := Identity{Method: Ticket, Provider: issued, Expires: proof.expires, basis: &basis{issuer: by}}
+	id := Identity{Method: Ticket, Provider: tokenProvider, Expires: proof.expires, basis: &loginBasis{issuer: by}}
 	if by == r.tokens.accounts {
 		p := r.tokens.bySubject[proof.subject]
 		if p == nil {
@@ -119,7 +119,7 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 		if id.Instance != "" {
 			id.PodNamespace, _ = bound["namespace"].(string)
 		}
-		id.basis.again = func(now *Realm) bool { return now.tokens.bySubject[proof.subject].stillIs(id) }
+		id.basis.recheck = func(now *Realm) bool { return now.tokens.bySubject[proof.subject].matchesIdentity(id) }
 		return id, nil
 	}
 	if mark := by.unverifiedBy(proof); mark != "" {
@@ -134,7 +134,7 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	if id.Attributes, err = by.attributesOf(proof); err != nil {
 		return Identity{}, refusedToken("%v: select fewer or shorter claims in spec.tokens of the WampRealm", err)
 	}
-	id.basis.again = func(now *Realm) bool {
+	id.basis.recheck = func(now *Realm) bool {
 		return slices.ContainsFunc(now.tokens.issuers, func(i *issuer) bool {
 			if i.name != by.name || i.audience != by.audience || !slices.Contains(i.audiencesOf(proof.claims), i.audience) ||
 				i.authIDOf(proof) != id.AuthID || i.unverifiedBy(proof) != "" {
@@ -157,13 +157,13 @@ func refusedToken(format string, args ...any) error {
 // admitPresented authenticates a client by a token in its HTTP request, in the Authorization header or in a cookie.
 // presented is false if the request has no token of a declared issuer.
 func (r *Realm) admitPresented(ctx context.Context, a *Attempt) (id Identity, presented bool, err error) {
-	if !r.tokens.any() || a.Connection == nil || a.Connection.Request == nil {
+	if !r.tokens.enabled() || a.Connection == nil || a.Connection.Request == nil {
 		return Identity{}, false, nil
 	}
 	request := a.Connection.Request
 	scheme, token, _ := strings.Cut(request.Get("Authorization"), " ")
 	if strings.EqualFold(scheme, "Bearer") {
-		if by := r.tokens.of(strings.TrimSpace(token)); by != nil {
+		if by := r.tokens.issuerFor(strings.TrimSpace(token)); by != nil {
 			id, err := r.admitToken(ctx, a, by, strings.TrimSpace(token))
 			return id, true, err
 		}
@@ -172,7 +172,7 @@ func (r *Realm) admitPresented(ctx context.Context, a *Attempt) (id Identity, pr
 		return Identity{}, false, nil
 	}
 	for _, cookie := range (&http.Request{Header: request}).Cookies() {
-		if by := r.tokens.of(cookie.Value); by != nil && by.cookie == cookie.Name {
+		if by := r.tokens.issuerFor(cookie.Value); by != nil && by.cookie == cookie.Name {
 			id, err := r.admitToken(ctx, a, by, cookie.Value)
 			return id, true, err
 		}
@@ -195,15 +195,15 @@ func (a *Attempt) trustsPage(request http.Header) bool {
 
 // admitTicket challenges the client for its ticket and verifies it, provided that the ticket could be an issuer's token.
 // handled is false if no challenge was sent, so that the caller must authenticate the client in another way.
-func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, over bool, err error) {
-	if known := r.principals[a.AuthID]; !r.tokens.any() || known != nil && known.ticket == nil && known.subject == "" {
+func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, handled bool, err error) {
+	if known := r.principals[a.AuthID]; !r.tokens.enabled() || known != nil && known.ticket == nil && known.subject == "" {
 		return Identity{}, false, nil
 	}
 	ticket, answer, err := a.Challenge(Ticket, map[string]any{})
 	if err != nil {
 		return Identity{}, true, err
 	}
-	if by := r.tokens.of(ticket); by != nil {
+	if by := r.tokens.issuerFor(ticket); by != nil {
 		id, err := r.admitToken(ctx, a, by, ticket)
 		return id, true, err
 	}
@@ -212,11 +212,11 @@ func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, over 
 	again.Challenge = func(string, map[string]any) (string, map[string]any, error) { return ticket, answer, nil }
 	known := r.principals[a.AuthID]
 	switch {
-	case r.leavesNameOpen(Ticket, a):
-		id, err = r.admitNameless(ctx, Ticket, &again)
+	case r.mayOmitAuthID(Ticket, a):
+		id, err = r.admitWithoutAuthID(ctx, Ticket, &again)
 		return id, true, err
 	case a.AuthID == "":
-	case known != nil && known.can(Ticket):
+	case known != nil && known.supports(Ticket):
 		id, err = r.prove(Ticket, &again, known)
 		return id, true, err
 	case known == nil && r.authenticators[Ticket] != nil:
@@ -243,8 +243,8 @@ func (r *Realm) foreignToken(ticket string) error {
 	// A ServiceAccount token also ends up here while its issuer's keys are missing, because the issuer's name arrives with
 	// the keys.
 	subject, _ := claims["sub"].(string)
-	if accounts := r.tokens.accounts; accounts != nil && accounts.missing != nil && strings.HasPrefix(subject, accountPrefix) {
-		return accounts.lacksKeys()
+	if accounts := r.tokens.accounts; accounts != nil && accounts.keysErr != nil && strings.HasPrefix(subject, accountPrefix) {
+		return accounts.missingKeysRefusal()
 	}
 	return refusedToken("the realm accepts no tokens of the issuer %.200q: add it to spec.tokens of the WampRealm", fmt.Sprint(claims["iss"]))
 }

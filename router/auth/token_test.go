@@ -293,9 +293,9 @@ func TestWrongKeysOfAnIssuer(t *testing.T) {
 		`{"keys": [{"kty": "new"}]}`: "has no public key for signatures",
 	} {
 		i := &issuer{name: keycloak}
-		i.use([]byte(set), nil)
-		if i.missing == nil || !strings.Contains(i.missing.Error(), want) {
-			t.Errorf("%s: %v, want %s", set, i.missing, want)
+		i.setKeys([]byte(set), nil)
+		if i.keysErr == nil || !strings.Contains(i.keysErr.Error(), want) {
+			t.Errorf("%s: %v, want %s", set, i.keysErr, want)
 		}
 	}
 }

@@ -18,7 +18,7 @@ type unfilled struct {
 	attribute string
 	// positions lists the indexes of the URI components at which any permission has the attribute's placeholder. It is never
 	// empty.
-	places []int
+	positions []int
 	// heads lists, for each permission that uses the attribute, its URI up to the first placeholder or empty component.
 	heads []string
 	// authID is the client's authid if that is one plain URI component, and otherwise "".
@@ -28,11 +28,11 @@ type unfilled struct {
 // newUnfilled indexes the attribute placeholders in a role's permissions. It returns nil if there are none.
 func newUnfilled(declared *Role) *unfilled {
 	u := &unfilled{declared: declared}
-	for _, p := range declared.own {
+	for _, p := range declared.templated {
 		for i, component := range strings.Split(p.URI, ".") {
 			if name := ownuris.AttributeIn(component); name != "" {
 				u.attribute = name
-				u.places = append(u.places, i)
+				u.positions = append(u.positions, i)
 				u.heads = append(u.heads, ownuris.LiteralHead(p))
 			}
 		}
@@ -40,8 +40,8 @@ func newUnfilled(declared *Role) *unfilled {
 	if u.attribute == "" {
 		return nil
 	}
-	slices.Sort(u.places)
-	u.places = slices.Compact(u.places)
+	slices.Sort(u.positions)
+	u.positions = slices.Compact(u.positions)
 	return u
 }
 
@@ -68,7 +68,7 @@ func (u *unfilled) values(match wamp.Match, uri string) (values []string) {
 		return nil
 	}
 	components := strings.Split(uri, ".")
-	for _, i := range u.places {
+	for _, i := range u.positions {
 		if i < len(components) && components[i] != "" {
 			values = append(values, components[i])
 		}

@@ -87,17 +87,17 @@ func TestCryptosignVectors(t *testing.T) {
 		}
 		key := ed25519.NewKeyFromSeed(bytes(v.seed)).Public().(ed25519.PublicKey)
 		for _, answer := range []string{v.signature, v.signature[:128]} {
-			if !signs(key, message, answer) {
+			if !isValidSignature(key, message, answer) {
 				t.Errorf("%s is no signature", answer)
 			}
 		}
 		other := "00" + v.signature[2:]
 		for _, answer := range []string{"", other, other[:128], v.signature[:128] + "00" + v.signature[130:], v.signature + "00", v.signature[:190]} {
-			if signs(key, message, answer) {
+			if isValidSignature(key, message, answer) {
 				t.Errorf("%s is a signature", answer)
 			}
 		}
-		if signs(key, bytes("00"+v.challenge[2:]), v.signature) {
+		if isValidSignature(key, bytes("00"+v.challenge[2:]), v.signature) {
 			t.Error("the signature of another message")
 		}
 	}

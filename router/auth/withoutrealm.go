@@ -19,47 +19,47 @@ func WithoutRealm(realms []*Realm) *Realm {
 			own = append(own, r)
 		}
 	}
-	lobby, tenants := newLobby(own), newLobby(others)
-	if len(lobby.keyRealms) > 0 { // public keys are not secret, so a tenant could declare another realm's key
+	merged, tenants := mergeRealms(own), mergeRealms(others)
+	if len(merged.keyRealms) > 0 { // public keys are not secret, so a tenant could declare another realm's key
 		tenants.keyRealms = nil
 	}
-	for method := range lobby.authenticators {
+	for method := range merged.authenticators {
 		delete(tenants.offered, method)
 	}
-	if len(lobby.offered)+len(lobby.keyRealms)+len(tenants.offered)+len(tenants.keyRealms) == 0 {
+	if len(merged.offered)+len(merged.keyRealms)+len(tenants.offered)+len(tenants.keyRealms) == 0 {
 		return nil
 	}
-	lobby.tenants = tenants
-	if len(lobby.authenticators) == 0 { // the dialect also selects the details that authenticators get
-		lobby.crossbar = tenants.crossbar
+	merged.tenants = tenants
+	if len(merged.authenticators) == 0 { // the dialect also selects the details that authenticators get
+		merged.crossbar = tenants.crossbar
 	}
-	return lobby
+	return merged
 }
 
 // mergeRealms returns the rules for clients that name no realm and may join any of realms. A method for which the realms
 // declare different authenticators maps to a nil authenticator.
-func newLobby(realms []*Realm) *Realm {
-	lobby := &Realm{authenticators: map[string]*authenticator{}, offered: map[string]bool{}}
+func mergeRealms(realms []*Realm) *Realm {
+	merged := &Realm{authenticators: map[string]*authenticator{}, offered: map[string]bool{}}
 	for _, r := range realms {
 		for method, by := range r.authenticators {
-			if known, seen := lobby.authenticators[method]; !seen {
-				lobby.authenticators[method], lobby.offered[method] = by, true
-				lobby.crossbar = lobby.crossbar || r.crossbar
+			if known, seen := merged.authenticators[method]; !seen {
+				merged.authenticators[method], merged.offered[method] = by, true
+				merged.crossbar = merged.crossbar || r.crossbar
 			} else if !by.same(known) {
-				lobby.authenticators[method] = nil
-				delete(lobby.offered, method)
+				merged.authenticators[method] = nil
+				delete(merged.offered, method)
 			}
-			if lobby.key == nil {
-				lobby.key = mac(r.key, "no realm")
+			if merged.key == nil {
+				merged.key = mac(r.key, "no realm")
 			}
 		}
 	}
-	if _, dynamic := lobby.authenticators[Cryptosign]; !dynamic {
-		lobby.keyRealms = slices.DeleteFunc(slices.Clone(realms), func(r *Realm) bool { return !r.crossbar || len(r.byKey) == 0 })
+	if _, dynamic := merged.authenticators[Cryptosign]; !dynamic {
+		merged.keyRealms = slices.DeleteFunc(slices.Clone(realms), func(r *Realm) bool { return !r.crossbar || len(r.byKey) == 0 })
 	}
 	// Without authenticators only public keys can select a realm, which requires the Crossbar dialect.
-	lobby.crossbar = lobby.crossbar || len(lobby.authenticators) == 0
-	return lobby
+	merged.crossbar = merged.crossbar || len(merged.authenticators) == 0
+	return merged
 }
 
 // leavesToTenants reports whether a client that names no realm is to be checked by r.tenants, the realms outside the

@@ -39,7 +39,7 @@ func (b *Broker) fitToAnswer(to *session.Session, p page) page {
 			fitted.events = append(fitted.events, e)
 			used += size
 		}
-		fitted.end = fitted.end.With(e.Origin, place(e))
+		fitted.end = fitted.end.With(e.Origin, sequenceOf(e))
 	}
 	fitted.end = p.end
 	fitted.more = p.more

@@ -44,8 +44,8 @@ const (
 
 // narrow parses value as a list of eligible names. If earlier is not nil, it returns only the names that are in both lists.
 func narrow(earlier []string, key string, value wamp.Value) ([]string, error) {
-	list, err := names(key, value)
-	return slices.DeleteFunc(list, func(name string) bool { return earlier != nil && !within(earlier, name) }), err
+	list, err := parseNames(key, value)
+	return slices.DeleteFunc(list, func(name string) bool { return earlier != nil && !containsSorted(earlier, name) }), err
 }
 
 // withStandardNames returns a copy of the publish options with eligible_authid and eligible_authrole set from a. Every
@@ -68,35 +68,35 @@ func (a *audience) withStandardNames(given wamp.Dict) wamp.Dict {
 }
 
 // parseOption parses one publish option that selects subscribers, and stores the result in a.
-func (a *audience) option(key string, value wamp.Value) (err error) {
+func (a *audience) parseOption(key string, value wamp.Value) (err error) {
 	a.rewritten = a.rewritten || key == thruwayAuthIDs || key == thruwayAuthRoles
 	switch key {
 	case "exclude":
-		a.exclude, err = sessions(key, value)
+		a.exclude, err = parseSessionIDs(key, value)
 	case "eligible":
-		a.eligible, err = sessions(key, value)
+		a.eligible, err = parseSessionIDs(key, value)
 	case "exclude_authid":
-		a.excludeAuthID, err = names(key, value)
+		a.excludeAuthID, err = parseNames(key, value)
 	case "eligible_authid", thruwayAuthIDs:
 		a.eligibleAuthID, err = narrow(a.eligibleAuthID, key, value)
 	case "exclude_authrole":
-		a.excludeAuthRole, err = names(key, value)
+		a.excludeAuthRole, err = parseNames(key, value)
 	case "eligible_authrole", thruwayAuthRoles:
 		a.eligibleAuthRole, err = narrow(a.eligibleAuthRole, key, value)
 	default:
-		err = a.attribute(key, value)
+		err = a.parseAttribute(key, value)
 	}
 	return err
 }
 
 // parseAttribute adds a publish option eligible_NAME or exclude_NAME to a. It ignores the option unless the value is a
 // non-empty list of strings, as the nexus router does.
-func (a *audience) attribute(key string, value wamp.Value) error {
+func (a *audience) parseAttribute(key string, value wamp.Value) error {
 	name, eligible, ok := attributeIn(key)
 	if !ok {
 		return nil
 	}
-	values, err := names(key, value)
+	values, err := parseNames(key, value)
 	if err != nil || len(values) == 0 {
 		return nil //nolint:nilerr // see above
 	}
@@ -112,7 +112,7 @@ func (a *audience) admits(s *session.Session) bool {
 	if a == nil {
 		return true
 	}
-	return !within(a.exclude, s.ID) && (a.eligible == nil || within(a.eligible, s.ID)) &&
+	return !containsSorted(a.exclude, s.ID) && (a.eligible == nil || containsSorted(a.eligible, s.ID)) &&
 		a.admitsName(s.Identity.AuthID, s.Identity.Role.Name) && (a.attributes == nil || a.admitsAttributes(s))
 }
 
@@ -135,7 +135,7 @@ func (l *attributeList) admits(s *session.Session) bool {
 	return !l.has(s.Identity.Attributes.Get(l.name)) && !l.has(s.Attribute(l.name))
 }
 
-func (l *attributeList) has(value string) bool { return value != "" && within(l.values, value) }
+func (l *attributeList) has(value string) bool { return value != "" && containsSorted(l.values, value) }
 
 // attributeIn parses an option key of the form eligible_NAME or exclude_NAME. ok is false for any other key, and for
 // standard options such as eligible_authid.
@@ -149,21 +149,21 @@ func attributeIn(key string) (name string, eligible, ok bool) {
 }
 
 // requiresAttribute reports whether the audience has an eligible_NAME option, so that subscribers need a matching attribute.
-func (a *audience) choosesAttributes() bool {
+func (a *audience) requiresAttribute() bool {
 	return a != nil && slices.ContainsFunc(a.attributes, func(l attributeList) bool { return l.eligible })
 }
 
 func (a *audience) admitsName(authID, authRole string) bool {
-	return !within(a.excludeAuthID, authID) && !within(a.excludeAuthRole, authRole) &&
-		(a.eligibleAuthID == nil || within(a.eligibleAuthID, authID)) &&
-		(a.eligibleAuthRole == nil || within(a.eligibleAuthRole, authRole))
+	return !containsSorted(a.excludeAuthID, authID) && !containsSorted(a.excludeAuthRole, authRole) &&
+		(a.eligibleAuthID == nil || containsSorted(a.eligibleAuthID, authID)) &&
+		(a.eligibleAuthRole == nil || containsSorted(a.eligibleAuthRole, authRole))
 }
 
 // bySession reports whether the audience selects or excludes subscribers by session id. Such events are not stored in the
 // history, because sessions are short-lived.
 func (a *audience) bySession() bool { return a != nil && (len(a.exclude) > 0 || a.eligible != nil) }
 
-func within[T wamp.ID | string](sorted []T, v T) bool {
+func containsSorted[T wamp.ID | string](sorted []T, v T) bool {
 	if len(sorted) == 0 {
 		return false
 	}
@@ -171,7 +171,7 @@ func within[T wamp.ID | string](sorted []T, v T) bool {
 	return found
 }
 
-func sessions(key string, value wamp.Value) ([]wamp.ID, error) {
+func parseSessionIDs(key string, value wamp.Value) ([]wamp.ID, error) {
 	list, ok := value.Elements()
 	if !ok {
 		return nil, wrongType(key, "a list of session ids", value)
@@ -188,7 +188,7 @@ func sessions(key string, value wamp.Value) ([]wamp.ID, error) {
 	return ids, nil
 }
 
-func names(key string, value wamp.Value) ([]string, error) {
+func parseNames(key string, value wamp.Value) ([]string, error) {
 	list, ok := value.Elements()
 	if !ok {
 		return nil, wrongType(key, "a list of strings", value)

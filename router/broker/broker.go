@@ -54,27 +54,27 @@ type Broker struct {
 	byPattern    map[topicName]*topic
 
 	// watched holds the topics and the callback that were passed to Watch, or nil.
-	watched    atomic.Pointer[watched]
-	exporter   atomic.Pointer[func(*cluster.Event)] // receives events for webhooks; see SetExport
-	evict      func(Eviction)                       // ends HTTP event streams; see OnEviction
-	retained   retained
-	losses     retainedLosses
-	history    atomic.Pointer[history]
-	historyIDs atomic.Pointer[historyIDs]
-	memory     *budget.Budget // the budget for retained events and the history
-	clock      clock
-	journal    journal
-	pins       pins
-	turns      turns
-	evictions  evictions
-	departures departures
-	successors successors
-	counts     counts
-	log        *slog.Logger
-	lines      [reasons]loglimit.Limit // rate limits for logging dropped events, one per Reason
+	watched       atomic.Pointer[watched]
+	exporter      atomic.Pointer[func(*cluster.Event)] // receives events for webhooks; see SetExport
+	evict         func(Eviction)                       // ends HTTP event streams; see OnEviction
+	retained      retained
+	losses        retainedLosses
+	history       atomic.Pointer[history]
+	historyIDs    atomic.Pointer[historyIDs]
+	memory        *budget.Budget // the budget for retained events and the history
+	clock         clock
+	journal       journal
+	pins          pins
+	readPermits   readSemaphore
+	droppedEvents dropLog
+	departures    departures
+	successors    successors
+	counts        counts
+	log           *slog.Logger
+	logLimits     [reasons]loglimit.Limit // rate limits for logging dropped events, one per Reason
 
-	malformedLines loglimit.Limit // rate limit for logging invalid PUBLISH options
-	optionNotes    loglimit.Once
+	malformedLogLimit loglimit.Limit // rate limit for logging invalid PUBLISH options
+	optionNotes       loglimit.Once
 
 	// hadPublisher is true once a local session has published or added a testament. Only then must new history rules be
 	// announced; see newrules.go.
@@ -92,7 +92,7 @@ func New(c Config) *Broker {
 	b.journal.origin = rand.Uint32() | 1
 	b.journal.began = time.Now()
 	b.pins.changed.L = &b.pins.mu
-	b.turns = newTurns()
+	b.readPermits = newReadSemaphore()
 	b.SetHistory(nil)
 	return b
 }
@@ -179,10 +179,10 @@ func (c *Client) Leave() {
 func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	switch e.Topic {
 	case summaryTopic:
-		b.announced(e.Options)
+		b.handleAnnouncement(e.Options)
 		return nil
 	case evictionTopic:
-		b.evicted(e)
+		b.handleEviction(e)
 		return nil
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
@@ -190,13 +190,13 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 		return nil // other replicas only forward valid options
 	}
 	o.remote = true
-	var readers backpressure
-	if !b.unlessSucceeded(e, o.retain, func() { readers, _ = b.deliverKeepingState(e, &o, nil) }) && o.recorded {
+	var pressure backpressure
+	if !b.unlessSuperseded(e, o.retain, func() { pressure, _ = b.deliverKeepingState(e, &o, nil) }) && o.recorded {
 		// Record the suppressed event anyway, so that the sequence of its router's events has no hole.
 		b.record(e, 0)
 	}
-	if readers.slow != nil && !readers.slow.throttle.Exhausted() {
-		return readers
+	if pressure.slow != nil && !pressure.slow.throttle.Exhausted() {
+		return pressure
 	}
 	return nil
 }

@@ -26,14 +26,14 @@ func (b *Broker) catchUp(ctx context.Context, s *subscription) {
 	pinned := b.pinAt(s.match, s.uri, from)
 	defer b.unpin(pinned)
 	for state := replayBehind; state != replayLive && b.awaitRoom(ctx, s, pinned); {
-		b.turns.take()
+		b.readPermits.acquire()
 		state = b.sendPage(ctx, s, pinned)
 		// Send the rest with the same permit. After a wait for the next permit, it might be too large to send under
 		// journal.mu.
 		if state == replayAtEnd {
 			state = b.sendPage(ctx, s, pinned)
 		}
-		b.turns.release()
+		b.readPermits.release()
 	}
 }
 
@@ -57,7 +57,7 @@ func (b *Broker) sendPage(ctx context.Context, s *subscription, pinned *pin) rep
 	sentBytes := 0
 	b.journal.mu.Lock()
 	p := b.pageAfter(s.match, s.uri, f.at)
-	last := !p.more && (areLight(p.events) || p.rewound)
+	last := !p.more && (areSmall(p.events) || p.rewound)
 	if last {
 		defer b.journal.mu.Unlock()
 	} else {
@@ -112,7 +112,7 @@ func (b *Broker) sendStored(ctx context.Context, s *subscription, e *cluster.Eve
 	if ctx.Err() != nil {
 		return false
 	}
-	f.at = f.at.With(e.Origin, place(e))
+	f.at = f.at.With(e.Origin, sequenceOf(e))
 	b.sendToFollower(s, e, s.detailsWithPosition(e))
 	return true
 }

@@ -81,7 +81,7 @@ type feed struct {
 func newFeed(limits Limits, historyLimit, eventBytes int) *feed {
 	b := New(Config{Name: "realm1", Realm: &realm{}, Limits: limits})
 	b.SetHistory([]HistoryRule{{URI: "h.t", Limit: historyLimit}})
-	return &feed{Broker: b, start: b.present().String(), payload: wamp.MustPayload(wamp.CBOR, []any{strings.Repeat("x", eventBytes)}, nil)}
+	return &feed{Broker: b, start: b.currentPosition().String(), payload: wamp.MustPayload(wamp.CBOR, []any{strings.Repeat("x", eventBytes)}, nil)}
 }
 
 func (f *feed) add(events int) {
@@ -158,7 +158,7 @@ func TestSlowReplayCausesNoGap(t *testing.T) {
 				if waits := int(source.last.Load()) < missed+c.more; waits != c.publisherWaits {
 					t.Errorf("the publisher waits: %v", waits)
 				}
-				if listed, _ := source.history.Load().of(wamp.Exact, "h.t"); len(listed) > 2*missed {
+				if listed, _ := source.history.Load().matching(wamp.Exact, "h.t"); len(listed) > 2*missed {
 					t.Errorf("other readers see %d events", len(listed))
 				}
 				proceed()
@@ -226,12 +226,12 @@ func TestLongHistoryIsListedWithoutHolesBesideAPublisher(t *testing.T) {
 	source.add(limit)
 	var publisher sync.WaitGroup
 	defer publisher.Wait()
-	if listed, full := source.history.Load().of(wamp.Exact, "h.t"); len(listed) != limit || full {
+	if listed, full := source.history.Load().matching(wamp.Exact, "h.t"); len(listed) != limit || full {
 		t.Fatalf("%d events are listed, and full is %v", len(listed), full)
 	}
 	publisher.Go(func() { source.add(limit) })
 	for range 50 {
-		listed, _ := source.history.Load().of(wamp.Exact, "h.t")
+		listed, _ := source.history.Load().matching(wamp.Exact, "h.t")
 		ids := publications(listed)
 		if !slices.IsSorted(ids) || int(ids[len(ids)-1]-ids[0]) != len(ids)-1 {
 			t.Fatalf("%d events from %d to %d are listed", len(ids), ids[0], ids[len(ids)-1])

@@ -43,7 +43,7 @@ type delivery struct {
 	work         int
 	backpressure backpressure
 	// clone is a copy of event that is shared by the subscriptions still waiting for SUBSCRIBED.
-	own *cluster.Event
+	clone *cluster.Event
 }
 
 // encodedEvent caches an event's payload, details and EVENT message in one serialization.
@@ -70,7 +70,7 @@ var deliveries = sync.Pool{New: func() any { return new(delivery) }}
 
 // largeDeliveries limits the number of concurrent deliveries of large events, because each holds up to three copies of its
 // event.
-var largeDeliveries semaphore.Turns
+var largeDeliveries semaphore.Semaphore
 
 // deliver sends an event to every local subscriber that may receive it, and returns whether they kept up. A subscriber does
 // not get an event that its serialization cannot encode or that exceeds its maximum message size.
@@ -90,14 +90,14 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 	d.m.Type = wamp.Event
 	d.m.Publication = e.Publication
 	for _, t := range topics {
-		d.to(t)
+		d.sendToTopic(t)
 	}
 	if d.delivered > 0 {
 		b.counts.delivered.Add(d.delivered)
 	}
-	readers := d.backpressure
+	pressure := d.backpressure
 	d.release()
-	return readers
+	return pressure
 }
 
 // release resets d and returns it to the pool. Only its buffers are kept.
@@ -107,7 +107,7 @@ func (d *delivery) release() {
 	d.m.Dict = wamp.Dict{}
 	d.role = nil
 	d.delivered = 0
-	d.own = nil
+	d.clone = nil
 	d.shared = nil
 	d.work = 0
 	d.backpressure = backpressure{}
@@ -131,7 +131,7 @@ func reuse(buffer []byte) []byte {
 const manySubscribers = 256
 
 // sendToTopic sends the event to the subscribers of one topic or pattern.
-func (d *delivery) to(t *topic) {
+func (d *delivery) sendToTopic(t *topic) {
 	for f := range d.encoded {
 		d.encoded[f].frame = d.encoded[f].frame[:0]
 		d.encoded[f].positioned = wamp.Dict{}
@@ -158,11 +158,11 @@ func (d *delivery) to(t *topic) {
 func (d *delivery) write(s *subscription, pattern, several bool) {
 	to := s.client.session
 	deferred := d.large && d.defers(to)
-	var said *encodedEvent
+	var encoded *encodedEvent
 	var err error
 	if !deferred {
-		said = d.encodedFor(to)
-		err = said.err
+		encoded = d.encodedFor(to)
+		err = encoded.err
 	}
 	d.m.ID = s.id
 	s.mu.Lock()
@@ -188,13 +188,13 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 		return
 	case err != nil:
 	case several:
-		if len(said.frame) == 0 {
-			d.fill(said, pattern)
-			said.frame = wamp.Append(said.frame, to.Format(), &d.m)
+		if len(encoded.frame) == 0 {
+			d.fill(encoded, pattern)
+			encoded.frame = wamp.Append(encoded.frame, to.Format(), &d.m)
 		}
-		err = to.SendEncodedVia(d.event.Via, said.frame)
+		err = to.SendEncodedVia(d.event.Via, encoded.frame)
 	default:
-		d.fill(said, pattern)
+		d.fill(encoded, pattern)
 		err = to.SendVia(d.event.Via, &d.m)
 	}
 	s.mu.Unlock()

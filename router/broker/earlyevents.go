@@ -47,15 +47,15 @@ func (d *delivery) keepEarly(s *subscription) bool {
 	if s.beginning && s.client == d.publisher {
 		return true
 	}
-	if d.own == nil {
-		d.own = cloneEvent(d.event)
+	if d.clone == nil {
+		d.clone = cloneEvent(d.event)
 	}
-	size := eventSize(d.own)
+	size := eventSize(d.clone)
 	if !s.early.hasRoom(size) || s.client.broker.limits.Lasting.Take(size) != nil {
 		d.broker.undelivered(Lost, d.event.Topic, s.client.session, errEarly)
 		return false
 	}
-	s.early.events, s.early.bytes = append(s.early.events, d.own), s.early.bytes+size
+	s.early.events, s.early.bytes = append(s.early.events, d.clone), s.early.bytes+size
 	return true
 }
 

@@ -49,14 +49,14 @@ func (b *Broker) Evict(v Eviction) {
 	if v.Session == 0 {
 		e.Publisher = new(fanout.Publisher)
 	}
-	b.evicted(e)
+	b.handleEviction(e)
 	b.realm.Publish(e)
 	if e.Publisher.HasQueued() {
 		e.Publisher.AwaitDelivery(nil)
 	}
 }
 
-func (b *Broker) evicted(e *cluster.Event) {
+func (b *Broker) handleEviction(e *cluster.Event) {
 	if b.evict == nil {
 		return
 	}

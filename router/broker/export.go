@@ -18,7 +18,7 @@ func (b *Broker) export(e *cluster.Event, a *audience) {
 	if export == nil {
 		return
 	}
-	if a == nil || a.eligible == nil && a.eligibleAuthID == nil && a.eligibleAuthRole == nil && !a.choosesAttributes() {
+	if a == nil || a.eligible == nil && a.eligibleAuthID == nil && a.eligibleAuthRole == nil && !a.requiresAttribute() {
 		(*export)(e)
 	}
 }

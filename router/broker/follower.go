@@ -41,22 +41,22 @@ func (b *Broker) follow(s *subscription, r *request) {
 	}
 	b.journal.followed = true
 	if r.after == nil {
-		s.follower = &follower{at: b.present(), live: true}
+		s.follower = &follower{at: b.currentPosition(), live: true}
 		return
 	}
 	covered := h.covers(s.match, s.uri)
 	s.follower = &follower{at: *r.after, gap: r.after.Issuer != 0 && !covered, covered: covered}
-	s.dropEarly(func(e *cluster.Event) bool { return place(e) != 0 })
+	s.dropEarly(func(e *cluster.Event) bool { return sequenceOf(e) != 0 })
 	missing := dropped.Union(b.journal.lost)
 	r.inHistory = func(e *cluster.Event) bool {
-		origin, placed := e.Options.Uint(originOption)
+		origin, sequenced := e.Options.Uint(originOption)
 		at := e.Stamp
 		// This is the rule of sequenceOf, but a retained event may carry Origin and Previous only in its options.
-		if placed && origin == 0 {
+		if sequenced && origin == 0 {
 			at, _ = e.Options.Uint(previousOption)
 		}
 		inGap := r.after.Of(uint32(origin)) < at && at <= missing.Of(uint32(origin))
-		return h.wants(e.Topic) && !inGap
+		return h.storesTopic(e.Topic) && !inGap
 	}
 }
 
@@ -98,7 +98,7 @@ func (b *Broker) deliverToFollowers(e *cluster.Event) {
 	if err != nil {
 		return
 	}
-	o.after = new(b.present())
+	o.after = new(b.currentPosition())
 	b.deliver(e, &o, nil)
 }
 
@@ -204,7 +204,7 @@ func (b *Broker) reportGap(s *subscription) {
 		return
 	}
 	from := f.at
-	f.at, f.gap = b.present().Union(f.at).Union(missing), true
+	f.at, f.gap = b.currentPosition().Union(f.at).Union(missing), true
 	if s.ready {
 		b.notifySkip(s, from)
 	}
@@ -222,7 +222,7 @@ func (c *Client) SendPosition(match wamp.Match, uri string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if f := s.follower; f != nil && f.live && s.ready && !s.ended {
-		f.at = c.broker.present().Union(f.at)
+		f.at = c.broker.currentPosition().Union(f.at)
 		s.notify(cursor.Start)
 	}
 }

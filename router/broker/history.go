@@ -23,7 +23,7 @@ type HistoryRule struct {
 	Limit int
 }
 
-const defaultHistory = 1000
+const defaultHistoryLimit = 1000
 
 // history holds this router's copy of the stored events for one set of HistoryRules. SetHistory replaces it as a whole.
 type history struct {
@@ -54,8 +54,8 @@ type topicHistory struct {
 	// up (pins.go). surplusBytes is their size, which is included in bytes.
 	surplus, surplusBytes int
 
-	evictions *evictions // the broker's record of dropped events
-	pins      *pins      // the broker's list of readers that are catching up
+	droppedEvents *dropLog // the broker's record of dropped events
+	pins          *pins    // the broker's list of readers that are catching up
 }
 
 // SetHistory sets the rules of the event history. Events that no rule covers any more are dropped.
@@ -71,10 +71,10 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 	}
 	for _, rule := range rules {
 		if rule.Limit <= 0 {
-			rule.Limit = defaultHistory
+			rule.Limit = defaultHistoryLimit
 		}
 		next.topics = append(next.topics, &topicHistory{
-			rule: rule, byOrigin: originIndex{}, dropped: b.journal.admitted, since: b.clock.next(), evictions: &b.evictions, pins: &b.pins,
+			rule: rule, byOrigin: originIndex{}, dropped: b.journal.admitted, since: b.clock.next(), droppedEvents: &b.droppedEvents, pins: &b.pins,
 		})
 	}
 	last := b.history.Swap(next)
@@ -85,7 +85,7 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 	events := last.close()
 	next.inherit(last)
 	for _, e := range events {
-		b.remember(e)
+		b.addToHistory(e)
 	}
 }
 
@@ -105,8 +105,8 @@ func (h *history) inherit(last *history) {
 }
 
 // addToHistory adds e to the history, if a rule matches its topic.
-func (b *Broker) remember(e *cluster.Event) {
-	for h := b.history.Load(); h.wants(e.Topic) && !h.add(e, b.limits.storable(e)); {
+func (b *Broker) addToHistory(e *cluster.Event) {
+	for h := b.history.Load(); h.storesTopic(e.Topic) && !h.add(e, b.limits.storable(e)); {
 		h = b.history.Load()
 	}
 }
@@ -127,7 +127,7 @@ func (h *history) close() (all []*cluster.Event) {
 }
 
 // storesTopic reports whether any history rule matches topic.
-func (h *history) wants(topic string) bool {
+func (h *history) storesTopic(topic string) bool {
 	for _, t := range h.topics {
 		if pattern.Matches(t.rule.Match, t.rule.URI, topic) {
 			return true
@@ -156,7 +156,7 @@ func (h *history) add(e *cluster.Event, storable bool) bool {
 			h.memory.Force(eventSize(own))
 			t.add(own, limit)
 			if !storable {
-				t.forget(t.surplus)
+				t.dropFirst(t.surplus)
 			}
 			h.memory.Give(last + eventSize(own) - t.bytes)
 		}
@@ -166,7 +166,7 @@ func (h *history) add(e *cluster.Event, storable bool) bool {
 
 // dropOldest drops the oldest event of the history, and reports whether it did. If retained is true, stamp is the timestamp
 // of the oldest retained event, and nothing is dropped if that event is older.
-func (h *history) forgetOldest(stamp uint64, retained bool) bool {
+func (h *history) dropOldest(stamp uint64, retained bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var oldest *topicHistory
@@ -179,7 +179,7 @@ func (h *history) forgetOldest(stamp uint64, retained bool) bool {
 		return false
 	}
 	h.memory.Give(eventSize(oldest.events[0]))
-	oldest.forget(1)
+	oldest.dropFirst(1)
 	return true
 }
 
@@ -205,7 +205,7 @@ func (t *topicHistory) add(e *cluster.Event, limit int) {
 }
 
 // dropFirst drops the n oldest events, and records them as dropped.
-func (t *topicHistory) forget(n int) {
+func (t *topicHistory) dropFirst(n int) {
 	if n == 0 {
 		return
 	}
@@ -217,8 +217,8 @@ func (t *topicHistory) forget(n int) {
 			t.surplus--
 			t.surplusBytes -= eventSize(e)
 		}
-		t.dropped = t.dropped.With(e.Origin, place(e))
-		t.evictions.note(t.rule, e)
+		t.dropped = t.dropped.With(e.Origin, sequenceOf(e))
+		t.droppedEvents.note(t.rule, e)
 	}
 	clear(t.events[:n])
 	t.events, t.full = t.events[n:], true
@@ -265,11 +265,11 @@ type Filter struct {
 // Events that select subscribers by session id are not stored, because sessions are short-lived and other sessions must not
 // read those events. Limits.HistoryReply and Limits.HistoryReplyBytes limit the size of the result.
 func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Filter) (events []*cluster.Event, full bool) {
-	if stored, _ := b.history.Load().size(); stored > lightSearch {
-		b.turns.take()
-		defer b.turns.release()
+	if stored, _ := b.history.Load().size(); stored > maxSearchWithoutPermit {
+		b.readPermits.acquire()
+		defer b.readPermits.release()
 	}
-	all, full := b.history.Load().of(match, uri)
+	all, full := b.history.Load().matching(match, uri)
 	from, until := f.publications(all)
 	all = all[from:until]
 	if f.Reverse {
@@ -284,7 +284,7 @@ func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Fi
 		if len(events) == limit || bytes > b.limits.HistoryReplyBytes {
 			break
 		}
-		if !f.wants(e) || !mayRead(to, e, f.Answer) {
+		if !f.matches(e) || !mayRead(to, e, f.Answer) {
 			continue
 		}
 		bytes += eventSize(e)
@@ -301,7 +301,7 @@ func mayRead(to *session.Session, e *cluster.Event, answer *access.Answer) bool 
 
 // matching returns the stored events of a topic, or of the topics that match a pattern. full is true if older events were
 // dropped.
-func (h *history) of(match wamp.Match, uri string) (events []*cluster.Event, full bool) {
+func (h *history) matching(match wamp.Match, uri string) (events []*cluster.Event, full bool) {
 	sources := 0
 	for _, t := range h.topics {
 		if !t.rule.overlaps(match, uri) {
@@ -383,7 +383,7 @@ func (f *Filter) publications(all []*cluster.Event) (from, until int) {
 	return from, max(from, until)
 }
 
-func (f *Filter) wants(e *cluster.Event) bool {
+func (f *Filter) matches(e *cluster.Event) bool {
 	at := time.UnixMicro(int64(e.Stamp))
 	return (f.Topic == "" || e.Topic == f.Topic) &&
 		(f.FromTime.IsZero() || !at.Before(f.FromTime)) && (f.AfterTime.IsZero() || at.After(f.AfterTime)) &&

@@ -19,12 +19,12 @@ const maxScan = 256
 // originIndex maps an origin (a publishing router's id) to its stored events under one history rule, sorted by sequenceOf.
 type originIndex map[uint32][]*cluster.Event
 
-func comparePlaces(a, b *cluster.Event) int {
-	return cmp.Or(cmp.Compare(place(a), place(b)), compareEvents(a, b))
+func compareSequence(a, b *cluster.Event) int {
+	return cmp.Or(cmp.Compare(sequenceOf(a), sequenceOf(b)), compareEvents(a, b))
 }
 
 func (x originIndex) add(e *cluster.Event) {
-	at, _ := slices.BinarySearchFunc(x[e.Origin], e, comparePlaces)
+	at, _ := slices.BinarySearchFunc(x[e.Origin], e, compareSequence)
 	x[e.Origin] = slices.Insert(x[e.Origin], at, e)
 }
 
@@ -37,7 +37,7 @@ func (x originIndex) remove(e *cluster.Event) {
 	at := 0
 	// Events without an origin are sorted by arrival here, so the event with the oldest Stamp may not be first.
 	if list[0] != e {
-		at, _ = slices.BinarySearchFunc(list, e, comparePlaces)
+		at, _ = slices.BinarySearchFunc(list, e, compareSequence)
 	}
 	copy(list[1:], list[:at])
 	list[0], x[e.Origin] = nil, list[1:]
@@ -45,8 +45,8 @@ func (x originIndex) remove(e *cluster.Event) {
 
 // between returns the events e of list with after < sequenceOf(e) <= until. list must be sorted by sequenceOf.
 func between(list []*cluster.Event, after, until uint64) []*cluster.Event {
-	list = list[sort.Search(len(list), func(i int) bool { return place(list[i]) > after }):]
-	return list[:sort.Search(len(list), func(i int) bool { return place(list[i]) > until })]
+	list = list[sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > after }):]
+	return list[:sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > until })]
 }
 
 // scan returns the first stored events of a topic or pattern between the positions from and until, sorted by sequenceOf. end
@@ -62,14 +62,14 @@ func (h *history) scan(match wamp.Match, uri string, from, until cursor.Position
 		}
 		for origin, list := range t.byOrigin {
 			if list = between(list, from.Of(origin), until.Of(origin)); len(list) > maxScan {
-				horizon, more = min(horizon, place(list[maxScan-1])), true
+				horizon, more = min(horizon, sequenceOf(list[maxScan-1])), true
 			}
 			lists = append(lists, list)
 		}
 	}
 	for _, list := range lists {
 		if list = between(list, 0, horizon); len(list) > 0 {
-			end = end.With(list[0].Origin, place(list[len(list)-1]))
+			end = end.With(list[0].Origin, sequenceOf(list[len(list)-1]))
 		}
 		for _, e := range list {
 			if pattern.Matches(match, uri, e.Topic) {
@@ -77,7 +77,7 @@ func (h *history) scan(match wamp.Match, uri string, from, until cursor.Position
 			}
 		}
 	}
-	slices.SortFunc(events, comparePlaces)
+	slices.SortFunc(events, compareSequence)
 	return slices.CompactFunc(events, func(a, b *cluster.Event) bool { return compareEvents(a, b) == 0 }), end, more // overlapping rules yield duplicates
 }
 

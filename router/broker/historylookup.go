@@ -104,6 +104,6 @@ func (h *history) hasCopy(kept *cluster.Event) bool {
 	arrival, _ := kept.Options.Uint(previousOption)
 	_, copies := h.find(kept)
 	return slices.ContainsFunc(copies, func(e *cluster.Event) bool {
-		return e.Origin == 0 && max(place(e), arrival)-min(place(e), arrival) < clockMargin
+		return e.Origin == 0 && max(sequenceOf(e), arrival)-min(sequenceOf(e), arrival) < clockMargin
 	})
 }

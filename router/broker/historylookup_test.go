@@ -52,7 +52,7 @@ func TestLookupAgreesWithASearchOfTheHistory(t *testing.T) {
 		}
 	}
 	for step := range uint64(5000) {
-		b.remember(draw(step))
+		b.addToHistory(draw(step))
 		if random.IntN(5) > 0 { // some pauses are long enough to drop the lookup
 			continue
 		}

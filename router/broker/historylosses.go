@@ -15,11 +15,11 @@ import (
 const (
 	// maxDropLogBytes limits the size of a realm's dropLog. Each entry is charged the length of its topic plus
 	// dropEntryOverhead.
-	maxEvictionBytes = 64 << 10
-	evictionOverhead = 64
+	maxDropLogBytes   = 64 << 10
+	dropEntryOverhead = 64
 	// maxDropEntryOptions is the maximum size of the options that the dropLog stores for an event with selected subscribers.
 	// Each such entry is charged this size in addition.
-	maxEvictedOptions = 512
+	maxDropEntryOptions = 512
 )
 
 // dropLog records, for each topic, the last event that was dropped from the history.
@@ -27,28 +27,28 @@ const (
 // A gap notice only means that events may be missing, since the history may have dropped only events of other topics. An
 // entry beyond a reader's position proves that the reader has missed an event. The log is bounded, so it may lack such a
 // proof, but it never reports a false loss.
-type evictions struct {
+type dropLog struct {
 	// mu is locked after history.mu.
 	mu      sync.Mutex
-	byTopic map[evictionKey]*eviction
+	byTopic map[dropKey]*dropEntry
 	bytes   int
 }
 
 // dropKey identifies an entry of the dropLog. Events for selected subscribers (addressed) have a separate entry. They prove
 // no loss for other subscribers, so they must not replace the entry of an event for all.
-type evictionKey struct {
+type dropKey struct {
 	topic     string
 	addressed bool
 }
 
-func (k evictionKey) cost() int {
+func (k dropKey) cost() int {
 	if k.addressed {
-		return len(k.topic) + evictionOverhead + maxEvictedOptions
+		return len(k.topic) + dropEntryOverhead + maxDropEntryOptions
 	}
-	return len(k.topic) + evictionOverhead
+	return len(k.topic) + dropEntryOverhead
 }
 
-type eviction struct {
+type dropEntry struct {
 	origin uint32
 	stamp  uint64
 	// declared is true if a history rule names exactly this topic. Such entries are kept in preference to the many topics of
@@ -60,12 +60,12 @@ type eviction struct {
 
 // note records that e was dropped from the history of rule. It skips events with Origin 0, which each router numbers on its
 // own, so that they cannot be compared with a reader's position.
-func (x *evictions) note(rule HistoryRule, e *cluster.Event) {
-	key := evictionKey{topic: e.Topic, addressed: mayHaveAudience(e.Options)}
-	if e.Origin == 0 || key.addressed && len(e.Options.Raw) > maxEvictedOptions {
+func (x *dropLog) note(rule HistoryRule, e *cluster.Event) {
+	key := dropKey{topic: e.Topic, addressed: mayHaveAudience(e.Options)}
+	if e.Origin == 0 || key.addressed && len(e.Options.Raw) > maxDropEntryOptions {
 		return
 	}
-	next := eviction{origin: e.Origin, stamp: e.Stamp, declared: rule.Match == wamp.Exact}
+	next := dropEntry{origin: e.Origin, stamp: e.Stamp, declared: rule.Match == wamp.Exact}
 	if key.addressed {
 		next.options = wamp.Dict{Format: e.Options.Format, Raw: bytes.Clone(e.Options.Raw)}
 	}
@@ -79,7 +79,7 @@ func mayHaveAudience(stored wamp.Dict) bool {
 	return bytes.Contains(stored.Raw, []byte("eligible")) || bytes.Contains(stored.Raw, []byte("exclude"))
 }
 
-func (x *evictions) add(key evictionKey, next eviction) {
+func (x *dropLog) add(key dropKey, next dropEntry) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if last := x.byTopic[key]; last != nil {
@@ -89,9 +89,9 @@ func (x *evictions) add(key evictionKey, next eviction) {
 		return
 	}
 	if x.byTopic == nil {
-		x.byTopic = map[evictionKey]*eviction{}
+		x.byTopic = map[dropKey]*dropEntry{}
 	}
-	if x.bytes >= maxEvictionBytes {
+	if x.bytes >= maxDropLogBytes {
 		x.shrink()
 	}
 	key.topic = strings.Clone(key.topic)
@@ -101,10 +101,10 @@ func (x *evictions) add(key evictionKey, next eviction) {
 
 // shrink deletes all entries except those of topics that a history rule names exactly, and keeps about half of
 // maxDropLogBytes at most.
-func (x *evictions) shrink() {
+func (x *dropLog) shrink() {
 	x.bytes = 0
-	maps.DeleteFunc(x.byTopic, func(key evictionKey, e *eviction) bool {
-		if !e.declared || x.bytes >= maxEvictionBytes/2 {
+	maps.DeleteFunc(x.byTopic, func(key dropKey, e *dropEntry) bool {
+		if !e.declared || x.bytes >= maxDropLogBytes/2 {
 			return true
 		}
 		x.bytes += key.cost()
@@ -114,7 +114,7 @@ func (x *evictions) shrink() {
 
 // anyBetween reports whether the log proves that reader has missed an event between the positions from and until, on a topic
 // for which wanted returns true.
-func (x *evictions) anyBetween(reader *session.Session, from, until cursor.Position, wanted func(topic string) bool) bool {
+func (x *dropLog) anyBetween(reader *session.Session, from, until cursor.Position, wanted func(topic string) bool) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for key, e := range x.byTopic {
@@ -128,7 +128,7 @@ func (x *evictions) anyBetween(reader *session.Session, from, until cursor.Posit
 
 // encode returns the log's entries for the history summary that is sent to other routers, so that they survive a rolling
 // update. Events for selected subscribers are left out.
-func (x *evictions) encode() map[string]any {
+func (x *dropLog) encode() map[string]any {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	encoded := make(map[string]any, len(x.byTopic))
@@ -142,13 +142,13 @@ func (x *evictions) encode() map[string]any {
 }
 
 // merge adds the entries that another router's dropLog.encode has produced.
-func (x *evictions) merge(encoded wamp.Value) {
+func (x *dropLog) merge(encoded wamp.Value) {
 	byTopic, _ := encoded.Dict()
 	for topic, value := range byTopic.All() {
 		fields, _ := value.Dict()
 		origin, _ := fields.Uint("origin")
 		stamp, _ := fields.Uint("stamp")
 		declared, _ := fields.Bool("declared")
-		x.add(evictionKey{topic: topic}, eviction{origin: uint32(origin), stamp: stamp, declared: declared})
+		x.add(dropKey{topic: topic}, dropEntry{origin: uint32(origin), stamp: stamp, declared: declared})
 	}
 }

@@ -21,7 +21,7 @@ type subscriptionIDs interface {
 var _ subscriptionIDs = (*cluster.Realm)(nil)
 
 // assignIDs sets the public id of the new subscription s, and the id that its client receives. Called with c.mu held.
-func (c *Client) giveID(s *subscription) {
+func (c *Client) assignIDs(s *subscription) {
 	s.publicID = c.broker.publicID(s.name())
 	s.id = c.session.GivenID(s.publicID)
 	for c.byID[s.id] != nil { // hash collision with another subscription of this session

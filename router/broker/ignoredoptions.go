@@ -53,7 +53,7 @@ func noteOn(key string, value wamp.Value, rules *auth.Realm) (optionNote, bool) 
 		note.message = "ignoring unknown publish option; subscribers are selected by eligible, exclude, eligible_NAME and exclude_NAME"
 		return note, isMisspeltAudience(key)
 	}
-	if values, err := names(key, value); err != nil || eligible && len(values) == 0 {
+	if values, err := parseNames(key, value); err != nil || eligible && len(values) == 0 {
 		note.message = "ignoring publish option that is not a list of one or more strings, and names no attribute of the realm"
 		return note, true
 	}
@@ -97,7 +97,7 @@ func (c *Client) refuseOptions(m *wamp.Message, acknowledge bool, invalid error)
 		return
 	}
 	b := c.broker
-	b.malformedLines.Warn(b.log, "publication refused", "realm", b.name, "topic", clipped(m.URI), "session", c.session.ID,
+	b.malformedLogLimit.Warn(b.log, "publication refused", "realm", b.name, "topic", clipped(m.URI), "session", c.session.ID,
 		"error", clipped(invalid.Error()))
 }
 

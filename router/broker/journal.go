@@ -47,7 +47,7 @@ type pendingEvent struct {
 
 // sequenceOf returns the value by which e is compared with a history position: its Stamp or, if no router has sequenced it
 // (Origin 0), its arrival time.
-func place(e *cluster.Event) uint64 {
+func sequenceOf(e *cluster.Event) uint64 {
 	if e.Origin == 0 {
 		return e.Previous
 	}
@@ -56,7 +56,7 @@ func place(e *cluster.Event) uint64 {
 
 // currentPosition returns the history position of a subscriber that has received all events accepted so far. Called with
 // journal.mu held.
-func (b *Broker) present() cursor.Position {
+func (b *Broker) currentPosition() cursor.Position {
 	p := b.journal.admitted
 	p.Issuer, p.Time = b.journal.origin, b.clock.next()
 	return p
@@ -84,9 +84,9 @@ func (b *Broker) record(e *cluster.Event, after uint64) {
 	j := &b.journal
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	origin, placed := e.Options.Uint(originOption)
+	origin, sequenced := e.Options.Uint(originOption)
 	switch {
-	case placed:
+	case sequenced:
 		e.Origin = uint32(origin)
 		e.Previous, _ = e.Options.Uint(previousOption)
 	case e.Stamp == 0:
@@ -95,16 +95,16 @@ func (b *Broker) record(e *cluster.Event, after uint64) {
 	default: // a testament from a lost router, or an event that the publisher's router has not added to its history
 		e.Previous = b.clock.next()
 	}
-	if !placed {
+	if !sequenced {
 		e.Options = extend(e.Options, cmp.Or(e.Options.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) {
 			w.Uint(originOption, uint64(e.Origin))
 			w.Uint(previousOption, e.Previous)
 		})
 	}
-	b.remember(e)
+	b.addToHistory(e)
 	switch last := j.admitted.Of(e.Origin); {
 	case e.Origin == 0:
-		if !placed {
+		if !sequenced {
 			b.deliverToFollowers(e)
 		}
 	case e.Stamp <= last:
@@ -117,8 +117,8 @@ func (b *Broker) record(e *cluster.Event, after uint64) {
 }
 
 // recordReplicated adds an event from another router's copy of the history to this router's history.
-func (b *Broker) recordKept(e *cluster.Event) {
-	if origin, placed := e.Options.Uint(originOption); placed {
+func (b *Broker) recordReplicated(e *cluster.Event) {
+	if origin, sequenced := e.Options.Uint(originOption); sequenced {
 		if origin == 0 && b.history.Load().hasCopy(e) {
 			return
 		}
@@ -129,7 +129,7 @@ func (b *Broker) recordKept(e *cluster.Event) {
 		return
 	}
 	e.Previous = e.Stamp
-	b.remember(e)
+	b.addToHistory(e)
 }
 
 func (b *Broker) admit(e *cluster.Event) {

@@ -37,8 +37,8 @@ type Limits struct {
 
 func (l Limits) withDefaults() Limits {
 	for _, f := range []struct {
-		limit    *int
-		standard int
+		limit        *int
+		defaultValue int
 	}{
 		{&l.Subscriptions, 10_000},
 		{&l.Retained, 10_000},
@@ -51,7 +51,7 @@ func (l Limits) withDefaults() Limits {
 		{&l.TestamentBytes, 1 << 20},
 	} {
 		if *f.limit <= 0 {
-			*f.limit = f.standard
+			*f.limit = f.defaultValue
 		}
 	}
 	if l.Store == nil {

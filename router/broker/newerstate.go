@@ -30,7 +30,7 @@ func (b *Broker) newerState(e *cluster.Event) *cluster.Event {
 	if !ok || owner.client != by.client || owner.joined <= by.joined {
 		return nil
 	}
-	if time.Since(time.UnixMicro(int64(owner.joined))) >= successionTime || !b.listed(owner.session) {
+	if time.Since(time.UnixMicro(int64(owner.joined))) >= successionTime || !b.isSessionOpen(owner.session) {
 		return nil
 	}
 	return state
@@ -54,13 +54,13 @@ func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Clien
 		return b.storeAndDeliver(e, o, except), nil
 	}
 	o.retain = false
-	readers := b.storeAndDeliver(e, o, except)
+	pressure := b.storeAndDeliver(e, o, except)
 	// Each router makes this decision itself, so forward the event to all routers like any retained event.
 	e.Everywhere = true
 	if e.Stamp == 0 {
 		e.Stamp = b.clock.after(state.Stamp)
 	}
-	return readers, b.repeat(state, e)
+	return pressure, b.repeat(state, e)
 }
 
 // repeat delivers the retained event state again after the event late. All routers derive the same publication id and
@@ -77,7 +77,7 @@ func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 	}
 	o.retain = false
 	// Decide this before the publisher is excluded by session id below, which would keep the event out of the history.
-	o.recorded = !o.audience.bySession() && b.history.Load().wants(e.Topic)
+	o.recorded = !o.audience.bySession() && b.history.Load().storesTopic(e.Topic)
 	if o.publisher != 0 {
 		if o.audience == nil {
 			o.audience = &audience{}

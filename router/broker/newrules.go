@@ -37,7 +37,7 @@ func (b *Broker) noteNewRule(key string) {
 		h.mu.Unlock()
 		b.eachLiveFollower(func(s *subscription) {
 			if f := s.follower; f.caughtUp > since && t.rule.sharesTopic(s.match, s.uri) {
-				f.at = b.present().Union(f.at)
+				f.at = b.currentPosition().Union(f.at)
 				s.notify(cursor.Gap)
 			}
 		})

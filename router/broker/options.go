@@ -97,7 +97,7 @@ func (a *audience) write(w *wamp.DictWriter, given wamp.Dict) {
 	if a.rewritten {
 		given = a.withStandardNames(given)
 	}
-	if !a.choosesAttributes() {
+	if !a.requiresAttribute() {
 		copyOptions(w, given, "exclude", "eligible")
 		return
 	}
@@ -116,13 +116,13 @@ func parseForwarded(d wamp.Dict) (o options, err error) {
 	o, err = parseOptions(d)
 	_, o.recorded = d.Get(originOption)
 	o.audience.readVerified(d)
-	if err != nil || !o.audience.choosesAttributes() {
+	if err != nil || !o.audience.requiresAttribute() {
 		return o, err
 	}
 	if among, ok := d.Get(amongOption); ok {
 		o.audience.eligible = nil
 		if _, some := among.Elements(); some {
-			o.audience.eligible, err = sessions("eligible", among)
+			o.audience.eligible, err = parseSessionIDs("eligible", among)
 		}
 	}
 	return o, err
@@ -134,7 +134,7 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 	if len(d.Raw) <= len("{}") {
 		return o, nil
 	}
-	found := error(nil)
+	firstErr := error(nil)
 	for key, value := range d.All() {
 		if _, _, ok := attributeIn(key); ok {
 			o.byAttribute = true
@@ -166,7 +166,7 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 				if o.audience == nil {
 					o.audience = &audience{}
 				}
-				err = o.audience.option(key, value)
+				err = o.audience.parseOption(key, value)
 				o.misspelt = o.misspelt || isMisspeltAudience(key)
 			case tracecontext.IsKey(key):
 				o.traced = true
@@ -181,16 +181,16 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 				o.misspelt = true
 			}
 		}
-		if found == nil {
-			found = err
+		if firstErr == nil {
+			firstErr = err
 		}
 	}
-	if o.passthru && found == nil {
+	if o.passthru && firstErr == nil {
 		if scheme, _ := d.Str("ppt_scheme"); scheme == "" {
-			found = errors.New("options ppt_… require the option ppt_scheme")
+			firstErr = errors.New("options ppt_… require the option ppt_scheme")
 		}
 	}
-	return o, found
+	return o, firstErr
 }
 
 func boolean(key string, value wamp.Value) (bool, error) {

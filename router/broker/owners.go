@@ -84,30 +84,30 @@ func eventAt(at *list.Element) *cluster.Event { return at.Value.(*cluster.Event)
 type owners struct {
 	// bytesPerWeight is the number of bytes that add 1 to an event's weight: the realm's byte limit divided by its event
 	// limit.
-	share  int
-	byHash map[uint64]*owner
+	bytesPerWeight int
+	byHash         map[uint64]*owner
 	// byWeight sorts the owners by descending weight. Among equal weights, the owner with the oldest event comes first.
 	byWeight *btree.BTreeG[*owner]
 	// elements maps an element of retained.order to the corresponding element of its owner's events list.
-	places map[*list.Element]*list.Element
+	elements map[*list.Element]*list.Element
 	// unowned is the total weight of the retained events without an owner.
 	unowned int
 
 	// testaments lists the elements of retained.order that are testaments, the oldest first. They are the keys of
 	// testamentEntries.
-	testaments      list.List
-	testamentPlaces map[*list.Element]testamentPlace
+	testaments       list.List
+	testamentEntries map[*list.Element]testamentEntry
 	// toleratedWeight is the weight up to which an owner's events are never dropped in preference to the realm's oldest
 	// testament.
-	modest int
+	toleratedWeight int
 }
 
 func (all *owners) init(l Limits) {
-	all.share = max(l.RetainedBytes/l.Retained, 1)
-	all.modest = l.Retained / modestShares
-	all.testamentPlaces = map[*list.Element]testamentPlace{}
+	all.bytesPerWeight = max(l.RetainedBytes/l.Retained, 1)
+	all.toleratedWeight = l.Retained / toleratedWeightDivisor
+	all.testamentEntries = map[*list.Element]testamentEntry{}
 	all.byHash = map[uint64]*owner{}
-	all.places = map[*list.Element]*list.Element{}
+	all.elements = map[*list.Element]*list.Element{}
 }
 
 func isHeavier(a, b *owner) bool {
@@ -115,7 +115,7 @@ func isHeavier(a, b *owner) bool {
 }
 
 // weightOf returns how much of the realm's limits on retained events e uses: 1, plus 1 for every bytesPerWeight bytes.
-func (all *owners) weightOf(e *cluster.Event) int { return 1 + eventSize(e)/all.share }
+func (all *owners) weightOf(e *cluster.Event) int { return 1 + eventSize(e)/all.bytesPerWeight }
 
 func (all *owners) add(at *list.Element) {
 	e := eventAt(at)
@@ -135,7 +135,7 @@ func (all *owners) add(at *list.Element) {
 	} else {
 		all.byWeight.Delete(o)
 	}
-	all.places[at] = insertInOrder(&o.events, at)
+	all.elements[at] = insertInOrder(&o.events, at)
 	all.addTestament(at, o)
 	o.weight += all.weightOf(e)
 	all.byWeight.ReplaceOrInsert(o)
@@ -151,8 +151,8 @@ func (all *owners) remove(at *list.Element) {
 	}
 	o := all.byHash[hash]
 	all.byWeight.Delete(o)
-	o.events.Remove(all.places[at])
-	delete(all.places, at)
+	o.events.Remove(all.elements[at])
+	delete(all.elements, at)
 	o.weight -= all.weightOf(e)
 	if o.events.Len() == 0 {
 		delete(all.byHash, hash)
@@ -164,16 +164,16 @@ func (all *owners) remove(at *list.Element) {
 // nextToDrop returns the element of retained.order to drop when the realm is full. That is normally the oldest event of the
 // owner that stores most. If the realm's oldest event has no owner, it is dropped instead, unless one owner outweighs all
 // unowned events together.
-func (all *owners) dispensable(order *list.List) *list.Element {
+func (all *owners) nextToDrop(order *list.List) *list.Element {
 	if 2*all.testaments.Len() > order.Len() {
-		return all.dispensableAmongTestaments()
+		return all.nextToDropAmongTestaments()
 	}
 	oldest := order.Front()
 	if len(all.byHash) == 0 {
 		return oldest
 	}
 	heaviest, _ := all.byWeight.Min()
-	if all.places[oldest] == nil && heaviest.weight <= all.unowned {
+	if all.elements[oldest] == nil && heaviest.weight <= all.unowned {
 		return oldest
 	}
 	return heaviest.oldest()

@@ -59,7 +59,7 @@ func TestWhichRetainedEventsAreDropped(t *testing.T) {
 			}
 			b.Forget()
 			index := &b.retained.owners
-			if left := fmt.Sprint(len(index.byHash), len(index.places), index.unowned, index.testaments.Len(), len(index.testamentPlaces)); left != "0 0 0 0 0" {
+			if left := fmt.Sprint(len(index.byHash), len(index.elements), index.unowned, index.testaments.Len(), len(index.testamentEntries)); left != "0 0 0 0 0" {
 				t.Errorf("owners, places, weight and testaments after Forget: %s", left)
 			}
 		})

@@ -43,7 +43,7 @@ type pin struct {
 // needs reports whether e lies after the reader's position in a history that it reads, so that dropping e would cause a gap
 // notice.
 func (p *pin) needs(rule HistoryRule, e *cluster.Event) bool {
-	return place(e) > p.at.Of(e.Origin) && rule.overlaps(p.match, p.uri)
+	return sequenceOf(e) > p.at.Of(e.Origin) && rule.overlaps(p.match, p.uri)
 }
 
 // pins holds the positions of all readers that are replaying a realm's history.
@@ -105,7 +105,7 @@ func (x *pins) charge(rule HistoryRule, e *cluster.Event) {
 
 // mustKeep reports whether a replay requires rule's history to keep its oldest event, although the history exceeds its
 // limits by surplus bytes.
-func (x *pins) hold(rule HistoryRule, oldest *cluster.Event, surplus int) bool {
+func (x *pins) mustKeep(rule HistoryRule, oldest *cluster.Event, surplus int) bool {
 	if x.count.Load() == 0 || surplus > maxSurplus {
 		return false
 	}
@@ -166,7 +166,7 @@ func (h *history) trim() {
 }
 
 func (t *topicHistory) trim() {
-	for t.surplus > 0 && !t.pins.hold(t.rule, t.events[0], t.surplusBytes) {
-		t.forget(1)
+	for t.surplus > 0 && !t.pins.mustKeep(t.rule, t.events[0], t.surplusBytes) {
+		t.dropFirst(1)
 	}
 }

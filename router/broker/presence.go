@@ -93,7 +93,7 @@ func (c *Client) announceTestament(t *presenceTopic) {
 }
 
 // prunePresence stops tracking the topics that none of the given testaments uses.
-func (c *Client) keepPresence(testaments []testament) {
+func (c *Client) prunePresence(testaments []testament) {
 	p := c.presence()
 	if p == nil {
 		return

@@ -25,7 +25,7 @@ func (c *Client) Publish(m *wamp.Message) {
 		c.publisher = new(fanout.Publisher)
 		c.broker.hadPublisher.Store(true)
 	}
-	refusal := c.mayPublish(m.URI, &o, m.Dict)
+	refusal := c.checkPublish(m.URI, &o, m.Dict)
 	if err == nil && refusal == nil {
 		err = c.verifyAudience(m.URI, &o, m.Dict)
 	}
@@ -46,7 +46,7 @@ func (c *Client) Publish(m *wamp.Message) {
 	c.event.Topic = m.URI
 	c.event.Publication = wamp.RandomID()
 	c.event.Payload = m.Payload
-	c.describe(&c.event, &o, m.Dict)
+	c.setDetailsAndOptions(&c.event, &o, m.Dict)
 	o.from = c
 	except := c
 	if o.includeMe {
@@ -72,8 +72,8 @@ func (c *Client) AwaitEvents() {
 
 // checkPublish checks the topic and the client's permissions, and returns the error if the publication is refused. It also
 // sets o.disclose if the permissions always disclose the publisher.
-func (c *Client) mayPublish(topic string, o *options, given wamp.Dict) *cluster.Error {
-	if err := c.publishURI(topic); err != nil {
+func (c *Client) checkPublish(topic string, o *options, given wamp.Dict) *cluster.Error {
+	if err := c.checkTopic(topic); err != nil {
 		return &cluster.Error{URI: wamp.ErrInvalidURI, Message: err.Error()}
 	}
 	decision, answer := c.session.Decide(access.Request{Action: auth.Publish, URI: topic}, given)
@@ -98,7 +98,7 @@ func (c *Client) mayPublish(topic string, o *options, given wamp.Dict) *cluster.
 const maxValidTopic = 128
 
 // checkTopic validates the topic of a publication. It skips the check if uri is the publisher's last valid topic.
-func (c *Client) publishURI(uri string) error {
+func (c *Client) checkTopic(uri string) error {
 	p := c.publisher
 	if p != nil && uri != "" && string(p.ValidTopic) == uri {
 		return nil
@@ -117,7 +117,7 @@ func (c *Client) publishURI(uri string) error {
 
 // setDetailsAndOptions sets e.Details, which subscribers receive, and e.Options, which other routers receive. Both use the
 // client's buffers, which the next publication overwrites.
-func (c *Client) describe(e *cluster.Event, o *options, given wamp.Dict) {
+func (c *Client) setDetailsAndOptions(e *cluster.Event, o *options, given wamp.Dict) {
 	s := c.session
 	trust, trusted := s.TrustLevel()
 	if o.disclose || trusted || o.traced || o.passthru || o.transparent {
@@ -171,13 +171,13 @@ func copyOptions(w *wamp.DictWriter, from wamp.Dict, prefixes ...string) {
 // publish delivers an event to the local subscribers and passes it to the cluster. It returns a slow local subscriber, or
 // nil.
 func (b *Broker) publish(e *cluster.Event, o *options, except *Client) *subscription {
-	readers := b.storeAndDeliver(e, o, except)
+	pressure := b.storeAndDeliver(e, o, except)
 	if e.Publisher != nil {
-		e.Publisher.KeptUp = readers.keptUp
+		e.Publisher.KeptUp = pressure.keptUp
 	}
 	b.realm.Publish(e)
 	b.export(e, o.audience)
-	return readers.slow
+	return pressure.slow
 }
 
 // storeAndDeliver stores an event that is retained or part of a history, and then delivers it on
@@ -188,7 +188,7 @@ func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) b
 		e.Everywhere = true
 		w.call()
 	}
-	o.recorded = o.recorded || !o.audience.bySession() && b.history.Load().wants(e.Topic)
+	o.recorded = o.recorded || !o.audience.bySession() && b.history.Load().storesTopic(e.Topic)
 	if !o.retain && !o.recorded {
 		return b.deliver(e, o, except)
 	}
@@ -210,7 +210,7 @@ func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) b
 	} else if e.Stamp == 0 {
 		e.Stamp = b.clock.after(newest)
 	}
-	if o.retain && b.served() {
+	if o.retain && b.realmExists() {
 		b.retained.put(e)
 	}
 	return b.deliver(e, o, except)

@@ -123,7 +123,7 @@ func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) p
 	p.more = more
 	p.end = p.start.Union(examined)
 	if !more {
-		present := b.present()
+		present := b.currentPosition()
 		p.rewound = p.end.Time > present.Time
 		p.end.Time = 0
 		p.end = present.Union(p.end)
@@ -142,7 +142,7 @@ func (b *Broker) readableBy(to *session.Session, p page, answer *access.Answer) 
 			p.more = true
 			p.end = p.start
 			for _, examined := range slices.Backward(all[:i]) {
-				p.end = p.end.With(examined.Origin, place(examined))
+				p.end = p.end.With(examined.Origin, sequenceOf(examined))
 			}
 			break
 		}
@@ -163,7 +163,7 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 	if after == "" {
 		b.journal.mu.Lock()
 		defer b.journal.mu.Unlock()
-		return nil, b.present().String(), false, nil
+		return nil, b.currentPosition().String(), false, nil
 	}
 	from, err := cursor.Parse(after)
 	if err != nil {
@@ -173,12 +173,12 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 	pinned := b.pinAt(match, uri, from)
 	defer b.unpin(pinned)
 	for {
-		b.turns.take()
+		b.readPermits.acquire()
 		b.journal.mu.Lock()
 		p := b.pageAfter(match, uri, from)
 		b.journal.mu.Unlock()
 		p = b.readableBy(to, p, f.Answer)
-		b.turns.release()
+		b.readPermits.release()
 		b.movePin(pinned, p.end, 0)
 		p = b.fitToAnswer(to, p)
 		// Skip empty pages, because clients interpret an answer without events as having caught up.
@@ -194,11 +194,11 @@ var errNoHistory = errors.New("the topic has no history: add it to eventHistory 
 // time of the last event that it received.
 func (b *Broker) EstimatePosition(match wamp.Match, uri string, publication wamp.ID, at time.Time) string {
 	stamp := max(uint64(max(min(at.UnixMicro(), time.Now().UnixMicro()), 0)), clockMargin) - clockMargin
-	b.turns.take()
-	defer b.turns.release()
-	events, _ := b.history.Load().of(match, uri)
+	b.readPermits.acquire()
+	defer b.readPermits.release()
+	events, _ := b.history.Load().matching(match, uri)
 	if i := slices.IndexFunc(events, func(e *cluster.Event) bool { return e.Publication == publication }); i >= 0 {
-		stamp = place(events[i])
+		stamp = sequenceOf(events[i])
 	}
 	return cursor.Position{Time: stamp, Floor: stamp}.String()
 }

@@ -29,10 +29,10 @@ type retained struct {
 	memory     *budget.Budget // the budget to which the events are charged
 }
 
-func (r *retained) init(l Limits, lost func(*cluster.Event, string), kept *budget.Budget) {
+func (r *retained) init(l Limits, lost func(*cluster.Event, string), memory *budget.Budget) {
 	r.limits = l
 	r.lost = lost
-	r.memory = kept
+	r.memory = memory
 	r.byTopic = map[string][]*list.Element{}
 	r.byAudience = map[audienceKey]*list.Element{}
 	r.order.Init()
@@ -97,7 +97,7 @@ func (r *retained) put(e *cluster.Event) {
 	r.owners.add(at)
 	r.memory.Force(eventSize(own))
 	for r.bytes += eventSize(own); r.order.Len() > r.limits.Retained || r.bytes > r.limits.RetainedBytes; {
-		r.forgetOldest(realmFull)
+		r.dropOldest(realmFull)
 	}
 }
 
@@ -110,8 +110,8 @@ func isRestricted(e *cluster.Event) bool {
 
 // dropOldest drops one retained event: the oldest of the realm, of the client that stores most (owners.go), or of the
 // testaments (retainedtestaments.go). r must not be empty. Called with mu held.
-func (r *retained) forgetOldest(cause string) {
-	at := r.owners.dispensable(&r.order)
+func (r *retained) dropOldest(cause string) {
+	at := r.owners.nextToDrop(&r.order)
 	r.lost(eventAt(at), cause)
 	r.drop(at)
 }

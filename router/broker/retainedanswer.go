@@ -34,14 +34,14 @@ func (p preparedAnswer) convertedOr(e *cluster.Event) *cluster.Event {
 // it waits for a permit from b.readPermits.
 func (b *Broker) answerWithRetained(s *subscription) {
 	s.mu.Lock()
-	light := !slices.ContainsFunc(s.waiting, func(r request) bool { return !areLight(r.events) })
+	small := !slices.ContainsFunc(s.waiting, func(r request) bool { return !areSmall(r.events) })
 	s.mu.Unlock()
-	if light {
+	if small {
 		b.answer(nil, s)
 		return
 	}
-	b.turns.take()
-	defer b.turns.release()
+	b.readPermits.acquire()
+	defer b.readPermits.release()
 	defer s.client.session.AwaitDeferred() // keep the permit until the session has compressed the events
 	prepared := b.prepareAnswer(s)
 	s.mu.Lock()
@@ -58,7 +58,7 @@ func (b *Broker) prepareAnswer(s *subscription) preparedAnswer {
 	s.mu.Unlock()
 	prepared := preparedAnswer{converted: map[*cluster.Event]*cluster.Event{}}
 	for _, r := range requests {
-		prepared.latest = append(prepared.latest, b.latest(s, r))
+		prepared.latest = append(prepared.latest, b.selectRetained(s, r))
 	}
 	to := s.client.session
 	bytes := 0
@@ -83,7 +83,7 @@ func (b *Broker) prepareAnswer(s *subscription) preparedAnswer {
 
 // selectRetained returns, for each topic in r.events, the last retained event that the subscriber may receive. The result is
 // limited to the newest Limits.RetainedReply events.
-func (b *Broker) latest(s *subscription, r request) (found []*cluster.Event) {
+func (b *Broker) selectRetained(s *subscription, r request) (found []*cluster.Event) {
 	to := s.client.session
 	topics := make(map[string]bool, min(len(r.events), b.limits.RetainedReply))
 	for _, e := range slices.Backward(r.events) {
@@ -106,7 +106,7 @@ func (b *Broker) latest(s *subscription, r request) (found []*cluster.Event) {
 
 // sendRetained sends retained events to a new subscriber. Once its send buffer is full, the remaining events are dropped.
 // Called with s.mu held.
-func (b *Broker) replay(s *subscription, events []*cluster.Event, prepared preparedAnswer) {
+func (b *Broker) sendRetained(s *subscription, events []*cluster.Event, prepared preparedAnswer) {
 	early := publicationsOf(s.early.events)
 	events = slices.DeleteFunc(events, func(e *cluster.Event) bool {
 		return early[e.Publication] // the event is also in s.early, so writeEarly sends it

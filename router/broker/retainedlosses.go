@@ -9,7 +9,7 @@ import (
 
 // lossLogInterval is the minimum time between two log lines about the same kind of dropped retained event. A full realm
 // drops an event for each new topic, which would flood the log.
-const lossLineEvery = time.Minute
+const lossLogInterval = time.Minute
 
 // The causes for which a retained event is lost.
 const (
@@ -40,7 +40,7 @@ func (b *Broker) noteLoss(e *cluster.Event, cause string) {
 	l.Last = time.Now()
 	l.Topic = clipped(e.Topic)
 	l.Cause = cause
-	if l.Last.Sub(l.logged) >= lossLineEvery {
+	if l.Last.Sub(l.logged) >= lossLogInterval {
 		l.logged = l.Last
 		b.log.Warn("retained event dropped", "realm", b.name, "topic", l.Topic, "testament", l.Testaments, "cause", cause, "total", l.Events)
 	}

@@ -19,8 +19,8 @@ const (
 	// An owner of retained events stores far more than another if it has more than farMoreFactor times the other's weight,
 	// and more than 1/toleratedWeightDivisor of the realm's limit. The second condition protects a device that retains a few
 	// topics.
-	farMoreFactor = 2
-	modestShares  = 100
+	farMoreFactor          = 2
+	toleratedWeightDivisor = 100
 )
 
 // markTestament adds testamentOption to a retained event.
@@ -40,7 +40,7 @@ func isTestament(e *cluster.Event) bool {
 
 // testamentEntry holds a retained testament's list elements in owners.testaments and, if it has an owner, in
 // owner.testaments.
-type testamentPlace struct {
+type testamentEntry struct {
 	inRealm *list.Element
 	owner   *owner
 	inOwner *list.Element
@@ -51,20 +51,20 @@ func (all *owners) addTestament(at *list.Element, o *owner) {
 	if !isTestament(eventAt(at)) {
 		return
 	}
-	p := testamentPlace{inRealm: insertInOrder(&all.testaments, at), owner: o}
+	p := testamentEntry{inRealm: insertInOrder(&all.testaments, at), owner: o}
 	if o != nil {
 		p.inOwner = insertInOrder(&o.testaments, at)
 	}
-	all.testamentPlaces[at] = p
+	all.testamentEntries[at] = p
 }
 
 // removeTestament removes an element of retained.order from the lists of testaments, if it is a testament.
 func (all *owners) removeTestament(at *list.Element) {
-	p, found := all.testamentPlaces[at]
+	p, found := all.testamentEntries[at]
 	if !found {
 		return
 	}
-	delete(all.testamentPlaces, at)
+	delete(all.testamentEntries, at)
 	all.testaments.Remove(p.inRealm)
 	if p.owner != nil {
 		p.owner.testaments.Remove(p.inOwner)
@@ -73,18 +73,18 @@ func (all *owners) removeTestament(at *list.Element) {
 
 // nextToDropAmongTestaments returns the event to drop while most retained events are testaments. That is the oldest
 // testament, unless another owner stores far more than that testament's owner.
-func (all *owners) dispensableAmongTestaments() *list.Element {
+func (all *owners) nextToDropAmongTestaments() *list.Element {
 	oldest := firstOf(&all.testaments)
 	if len(all.byHash) == 0 {
 		return oldest
 	}
 	tolerated := all.unowned // for a testament without an owner, compare with all unowned events together
-	if o := all.testamentPlaces[oldest].owner; o != nil {
+	if o := all.testamentEntries[oldest].owner; o != nil {
 		tolerated = farMoreFactor * o.weight
 	}
 	heaviest, _ := all.byWeight.Min()
 	switch {
-	case heaviest.weight <= max(tolerated, all.modest):
+	case heaviest.weight <= max(tolerated, all.toleratedWeight):
 		return oldest
 	// An owner with mostly testaments is a tenant. Its departed users' testaments must not displace its other events.
 	case 2*heaviest.testaments.Len() > heaviest.events.Len():

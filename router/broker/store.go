@@ -71,7 +71,7 @@ func (s *Store) makeRoom(stored *Broker) bool {
 			return false
 		}
 		before := stored.memory.Used()
-		stored.forgetOldest()
+		stored.dropOldest()
 		if stored.memory.Used() == before {
 			break // other goroutines are adding events just as fast, and call makeRoom themselves
 		}
@@ -94,18 +94,18 @@ func (s *Store) makeRoom(stored *Broker) bool {
 		if most == stored && stored.history.Load().oldestIsPinned() {
 			return false
 		}
-		most.forgetOldest()
+		most.dropOldest()
 	}
 	return true
 }
 
 // dropOldest drops one event, from the history or from the retained events, whichever holds the older event.
-func (b *Broker) forgetOldest() {
+func (b *Broker) dropOldest() {
 	b.retained.mu.Lock()
 	defer b.retained.mu.Unlock()
 	stamp, retained := b.retained.oldest()
-	if !b.history.Load().forgetOldest(stamp, retained) && retained {
-		b.retained.forgetOldest(memoryFull)
+	if !b.history.Load().dropOldest(stamp, retained) && retained {
+		b.retained.dropOldest(memoryFull)
 	}
 }
 
@@ -129,7 +129,7 @@ func (b *Broker) Close() {
 }
 
 // realmExists reports whether the realm is still configured. A removed realm stores no events.
-func (b *Broker) served() bool { return b.access == nil || b.access.Load() != nil }
+func (b *Broker) realmExists() bool { return b.access == nil || b.access.Load() != nil }
 
 // HasHistory reports whether a topic has a history.
-func (b *Broker) HasHistory(topic string) bool { return b.history.Load().wants(topic) }
+func (b *Broker) HasHistory(topic string) bool { return b.history.Load().storesTopic(topic) }

@@ -88,16 +88,16 @@ func (b *Broker) Keep(e *cluster.Event) {
 	}
 	defer b.makeRoom(e.Via)
 	if o.retain {
-		b.unlessSucceeded(e, true, func() {
+		b.unlessSuperseded(e, true, func() {
 			b.retained.mu.Lock()
 			defer b.retained.mu.Unlock()
-			if b.served() {
+			if b.realmExists() {
 				b.retained.put(e)
 			}
 		})
 	}
 	if !o.audience.bySession() {
-		b.recordKept(e)
+		b.recordReplicated(e)
 	}
 }
 

@@ -157,7 +157,7 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 		return nil, err
 	}
 	s := &subscription{client: c, uri: strings.Clone(uri), match: match, beginning: true}
-	c.giveID(s)
+	c.assignIDs(s)
 	c.subscriptions[s.name()] = s
 	c.byID[s.id] = s
 	if r != nil {
@@ -168,7 +168,7 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 		s.mu.Unlock()
 	}
 	announced := cluster.Subscription{Topic: s.uri, Match: match, Session: c.session.ID, PublicID: s.publicID, Via: c.session.Via()}
-	c.broker.realm.Subscribe(announced, func(wamp.ID) { c.confirmed(s) })
+	c.broker.realm.Subscribe(announced, func(wamp.ID) { c.onConfirmed(s) })
 	return s, nil
 }
 
@@ -181,11 +181,11 @@ func (b *Broker) addRequest(s *subscription, r request) {
 		b.activate(s, &r, b.limits.RetainedReply)
 		return
 	}
-	b.turns.take()
-	defer b.turns.release()
+	b.readPermits.acquire()
+	defer b.readPermits.release()
 	b.activate(s, &r, b.limits.Retained)
 	if len(r.events) > b.limits.RetainedReply {
-		selected := b.latest(s, r)
+		selected := b.selectRetained(s, r)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.waiting[0].events = selected // while s.beginning is set, r is the only waiting request
@@ -238,9 +238,9 @@ func (b *Broker) answerLocked(via *backlog.Via, s *subscription, prepared prepar
 		_ = s.client.session.SendVia(via, &wamp.Message{Type: wamp.Subscribed, Request: r.id, ID: s.id})
 		b.resume(s)
 		if i < len(prepared.latest) {
-			b.replay(s, prepared.latest[i], prepared)
+			b.sendRetained(s, prepared.latest[i], prepared)
 		} else {
-			b.replay(s, b.latest(s, r), prepared)
+			b.sendRetained(s, b.selectRetained(s, r), prepared)
 		}
 	}
 	answered := s.waiting
@@ -292,11 +292,11 @@ func (c *Client) Revoke(subscription wamp.ID, reason string) bool {
 
 // unsubscribe ends the subscription id, and reports whether it did. A subscription that has no SUBSCRIBED yet is ended only
 // if force is true.
-func (c *Client) unsubscribe(id wamp.ID, always bool) bool {
+func (c *Client) unsubscribe(id wamp.ID, force bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.byID[id]
-	if s == nil || !c.broker.end(s, always) {
+	if s == nil || !c.broker.end(s, force) {
 		return false
 	}
 	delete(c.subscriptions, s.name())
@@ -308,10 +308,10 @@ func (c *Client) unsubscribe(id wamp.ID, always bool) bool {
 
 // end stops the delivery of events to s: after it returns true, no further event is sent. A subscription that has no
 // SUBSCRIBED yet is ended only if force is true.
-func (b *Broker) end(s *subscription, always bool) bool {
+func (b *Broker) end(s *subscription, force bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.ready && !always {
+	if !s.ready && !force {
 		return false
 	}
 	s.ended = true
@@ -366,14 +366,14 @@ type lateAnswers struct {
 
 // onConfirmed is called when every router forwards the events of s, and arranges for SUBSCRIBED to be sent. It does not
 // block.
-func (c *Client) confirmed(s *subscription) {
+func (c *Client) onConfirmed(s *subscription) {
 	s.mu.Lock()
 	s.confirmed = true
-	mine := !s.beginning
+	mustAnswer := !s.beginning
 	retained := slices.ContainsFunc(s.waiting, func(r request) bool { return r.retained })
 	s.mu.Unlock()
 	switch {
-	case !mine: // Client.subscribe will send SUBSCRIBED on the connection's goroutine
+	case !mustAnswer: // Client.subscribe will send SUBSCRIBED on the connection's goroutine
 	case retained:
 		c.answerLate(s)
 	default:

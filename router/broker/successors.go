@@ -84,7 +84,7 @@ func stateKey(topic string, by author) uint64 { return ^instanceKey(topic, by) }
 func firstKey(topic string, client uint64) uint64 { return ^xxhash.Sum64String(topic) ^ client }
 
 // isSessionOpen reports whether the session is open at any router.
-func (b *Broker) listed(session wamp.ID) bool {
+func (b *Broker) isSessionOpen(session wamp.ID) bool {
 	realm, ok := b.realm.(sessionLister)
 	if ok {
 		_, ok = realm.Session(session)
@@ -93,9 +93,9 @@ func (b *Broker) listed(session wamp.ID) bool {
 }
 
 // isCurrent reports whether the session of s joined less than successionTime ago, and is still open.
-func (b *Broker) current(s successor) bool {
+func (b *Broker) isCurrent(s successor) bool {
 	young := time.Since(time.UnixMicro(int64(s.joined))) < successionTime
-	return young && (time.Since(time.UnixMicro(s.noted)) < listedWithin || b.listed(s.session))
+	return young && (time.Since(time.UnixMicro(s.noted)) < listedWithin || b.isSessionOpen(s.session))
 }
 
 // isSibling reports whether s is a different client than by, the author of a testament. It uses the latest entry of s's
@@ -110,7 +110,7 @@ func (b *Broker) isSibling(s successor, by author, topic string) bool {
 
 // areOnlySessions reports whether the sessions of s and by are the only ones with their authid. It returns false for
 // anonymous clients.
-func (b *Broker) onlySessions(s successor, by author) bool {
+func (b *Broker) areOnlySessions(s successor, by author) bool {
 	realm, ok := b.realm.(sessionLister)
 	if !ok || by.client == 0 {
 		return false
@@ -166,7 +166,7 @@ func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 func (b *Broker) addSuccessor(key uint64, by author) {
 	all := &b.successors
 	known, ok := all.byKey[key]
-	if !ok && len(all.byKey) >= maxSuccessors || ok && known.joined > by.joined && b.current(known) {
+	if !ok && len(all.byKey) >= maxSuccessors || ok && known.joined > by.joined && b.isCurrent(known) {
 		return
 	}
 	if all.sweep == nil {
@@ -180,7 +180,7 @@ func (b *Broker) sweepSuccessors() {
 	all := &b.successors
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	maps.DeleteFunc(all.byKey, func(_ uint64, s successor) bool { return !b.current(s) })
+	maps.DeleteFunc(all.byKey, func(_ uint64, s successor) bool { return !b.isCurrent(s) })
 	if len(all.byKey) > 0 {
 		all.sweep.Reset(sweepEvery)
 		return
@@ -191,7 +191,7 @@ func (b *Broker) sweepSuccessors() {
 
 // unlessSuperseded calls store and returns true, unless e is a testament or another late event that a newer session of the
 // same client has made obsolete.
-func (b *Broker) unlessSucceeded(e *cluster.Event, retain bool, store func()) bool {
+func (b *Broker) unlessSuperseded(e *cluster.Event, retain bool, store func()) bool {
 	by, ok := authorOf(e)
 	if ok && by.late {
 		b.successors.mu.Lock()
@@ -202,7 +202,7 @@ func (b *Broker) unlessSucceeded(e *cluster.Event, retain bool, store func()) bo
 		}
 		for _, key := range keys {
 			s, found := b.successors.byKey[key]
-			if found && s.joined > by.joined && b.current(s) && !b.isSibling(s, by, e.Topic) && (retain || b.onlySessions(s, by)) {
+			if found && s.joined > by.joined && b.isCurrent(s) && !b.isSibling(s, by, e.Topic) && (retain || b.areOnlySessions(s, by)) {
 				return false
 			}
 		}
@@ -218,7 +218,7 @@ func (b *Broker) unlessSucceeded(e *cluster.Event, retain bool, store func()) bo
 func (b *Broker) publishForSession(e *cluster.Event, except *Client) {
 	o, err := parseForDelivery(e.Options, b.rules())
 	var repeated *repetition
-	if err == nil && b.unlessSucceeded(e, o.retain, func() { _, repeated = b.deliverKeepingState(e, &o, except) }) {
+	if err == nil && b.unlessSuperseded(e, o.retain, func() { _, repeated = b.deliverKeepingState(e, &o, except) }) {
 		b.realm.Publish(e)
 		b.export(e, o.audience)
 		b.exportRepetition(repeated)

@@ -23,7 +23,7 @@ func (b *Broker) historyWithSummary() []*cluster.Event {
 		return nil
 	}
 	events := h.all()
-	summary := map[string]any{"admitted": j.admitted.Exact(), "lost": j.lost.Exact(), "evicted": b.evictions.encode()}
+	summary := map[string]any{"admitted": j.admitted.Exact(), "lost": j.lost.Exact(), "evicted": b.droppedEvents.encode()}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range h.topics {
@@ -55,7 +55,7 @@ func (b *Broker) applySummary(summary wamp.Dict) {
 	defer j.mu.Unlock()
 	theirs := field("admitted")
 	if evicted, given := summary.Get("evicted"); given {
-		b.evictions.merge(evicted)
+		b.droppedEvents.merge(evicted)
 	}
 	j.lost = j.lost.Union(field("lost").Beyond(j.admitted))
 	h := b.history.Load()

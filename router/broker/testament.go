@@ -63,14 +63,14 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	if o.passthru && !c.session.Has(session.PublisherPPT) {
 		return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: ppt_scheme is for publishers that announced payload_passthru_mode"}
 	}
-	if refusal := c.mayPublish(topic, &o, given); refusal != nil {
+	if refusal := c.checkPublish(topic, &o, given); refusal != nil {
 		return refusal
 	}
 	if err := c.verifyAudience(topic, &o, given); err != nil {
 		return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: "publish_options: " + err.Error()}
 	}
 	e := cluster.Event{Topic: topic, Publication: wamp.RandomID(), Payload: payload}
-	c.describe(&e, &o, given)
+	c.setDetailsAndOptions(&e, &o, given)
 	if o.retain {
 		c.markOwner(&e)
 	}
@@ -137,7 +137,7 @@ func (c *Client) FlushTestaments(scope Scope) int {
 		return true
 	})
 	c.hasTestaments.Store(len(t.list) > 0)
-	c.keepPresence(t.list)
+	c.prunePresence(t.list)
 	return before - len(t.list)
 }
 
@@ -149,7 +149,7 @@ func (c *Client) publishTestaments() {
 	if c.testaments.Load() == nil {
 		return
 	}
-	c.keepPresence(nil)
+	c.prunePresence(nil)
 	reachable := true // false once the authorizer could not be reached
 	for _, scope := range []Scope{Detached, Destroyed} {
 		for _, t := range c.testaments.Load().list {
@@ -188,11 +188,11 @@ func (b *Broker) Testament(content []byte) {
 		return
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
-	if by, named := authorOf(e); err != nil || named && b.listed(by.session) { // if the session is open again, its router has already rejoined
+	if by, named := authorOf(e); err != nil || named && b.isSessionOpen(by.session) { // if the session is open again, its router has already rejoined
 		return
 	}
 	var repeated *repetition
-	delivered := b.unlessSucceeded(e, o.retain, func() {
+	delivered := b.unlessSuperseded(e, o.retain, func() {
 		if e.Stamp > 0 { // a testament from a router of another version has no Stamp
 			e.Stamp = b.testamentStamp(e)
 		}

@@ -8,18 +8,18 @@ import (
 
 const (
 	// maxLockedBytes is the maximum total size of stored events that may be sent while holding a lock that publishers need.
-	lightBytes = 16 << 10
+	maxLockedBytes = 16 << 10
 	// maxSearchWithoutPermit is the largest number of stored events that may be searched without a permit from
 	// Broker.readPermits.
-	lightSearch = 256
+	maxSearchWithoutPermit = 256
 )
 
 // areSmall reports whether the total size of events is at most maxLockedBytes.
-func areLight(events []*cluster.Event) bool {
+func areSmall(events []*cluster.Event) bool {
 	bytes := 0
 	for _, e := range events {
 		bytes += eventSize(e)
-		if bytes > lightBytes {
+		if bytes > maxLockedBytes {
 			return false
 		}
 	}
@@ -29,10 +29,10 @@ func areLight(events []*cluster.Event) bool {
 // readSemaphore limits the concurrent readers of a realm's stored events to half of GOMAXPROCS. Hundreds of readers start at
 // once after a restart, and the goroutine that reads a link from another router would queue behind them for locks and CPU
 // time. A permit must be acquired before any lock that publishers need, and its holder must not wait for a client.
-type turns chan struct{}
+type readSemaphore chan struct{}
 
-func newTurns() turns { return make(turns, max(1, runtime.GOMAXPROCS(0)/2)) }
+func newReadSemaphore() readSemaphore { return make(readSemaphore, max(1, runtime.GOMAXPROCS(0)/2)) }
 
-func (t turns) take() { t <- struct{}{} }
+func (t readSemaphore) acquire() { t <- struct{}{} }
 
-func (t turns) release() { <-t }
+func (t readSemaphore) release() { <-t }

@@ -21,22 +21,22 @@ func (b *Broker) undelivered(r Reason, topic string, to *session.Session, err er
 	if errors.Is(err, transport.ErrClosed) {
 		level = slog.LevelDebug
 	}
-	b.line(level, r, "event not delivered", topic, to, err)
+	b.logDrop(level, r, "event not delivered", topic, to, err)
 }
 
 // PublishRefused counts and logs a publication that is refused because of its content, when its
 // publisher did not request an acknowledgement.
 func (c *Client) PublishRefused(topic, why string) {
 	c.broker.counts.drop(TooDeep)
-	c.broker.line(slog.LevelWarn, TooDeep, "publication refused", topic, c.session, errors.New(why))
+	c.broker.logDrop(slog.LevelWarn, TooDeep, "publication refused", topic, c.session, errors.New(why))
 }
 
 // logDrop logs that an event on topic was dropped for session s. The log lines are rate-limited for each Reason.
-func (b *Broker) line(level slog.Level, r Reason, message, topic string, s *session.Session, err error) {
+func (b *Broker) logDrop(level slog.Level, r Reason, message, topic string, s *session.Session, err error) {
 	if !b.log.Enabled(context.Background(), level) {
 		return
 	}
-	b.lines[r].Log(b.log, level, message, func() []any {
+	b.logLimits[r].Log(b.log, level, message, func() []any {
 		attributes := []any{
 			"realm", b.name, "topic", strings.Clone(topic), "reason", r.String(), "session", s.ID, "serialization", s.Format().String(),
 		}

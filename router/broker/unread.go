@@ -18,10 +18,10 @@ import (
 // history they span. Its cost grows with the number of stored events after that position.
 func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, from cursor.Position) contract.Unread {
 	h := b.history.Load()
-	wanted := topicsOf(reader, match, uri, nil)
-	addressed := audiencesOf(reader)
+	wanted := topicFilter(reader, match, uri, nil)
+	addressed := audienceFilter(reader)
 	dropped, _ := h.bounds(match, uri)
-	unread := contract.Unread{Evicted: b.evictions.anyBetween(reader, from, dropped, wanted)}
+	unread := contract.Unread{Evicted: b.droppedEvents.anyBetween(reader, from, dropped, wanted)}
 	for _, t := range h.topics {
 		if !t.rule.overlaps(match, uri) {
 			continue
@@ -30,7 +30,7 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 		// capacity too.
 		var own, events, size int
 		for _, e := range h.tail(t, from) {
-			if place(e) > from.Of(e.Origin) && wanted(e.Topic) && addressed(e.Options) {
+			if sequenceOf(e) > from.Of(e.Origin) && wanted(e.Topic) && addressed(e.Options) {
 				own++
 			}
 			if own > 0 {
@@ -47,8 +47,8 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 	return unread
 }
 
-// topicsOf returns a function that reports whether a subscription gets the events of a topic.
-func topicsOf(reader *session.Session, match wamp.Match, uri string, answer *access.Answer) func(topic string) bool {
+// topicFilter returns a function that reports whether a subscription gets the events of a topic.
+func topicFilter(reader *session.Session, match wamp.Match, uri string, answer *access.Answer) func(topic string) bool {
 	return func(topic string) bool {
 		return pattern.Matches(match, uri, topic) && (match == wamp.Exact || access.Receives(reader.Role(), topic, answer))
 	}
@@ -57,7 +57,7 @@ func topicsOf(reader *session.Session, match wamp.Match, uri string, answer *acc
 // audienceFilter returns a function that reports whether an event with the stored options is addressed to reader. It caches
 // its results, because the reader's session is blocked during a scan. The cache key omits the origin and predecessor that
 // [Broker.record] appends, which differ for each event.
-func audiencesOf(reader *session.Session) func(stored wamp.Dict) bool {
+func audienceFilter(reader *session.Session) func(stored wamp.Dict) bool {
 	const maxKnown = 1024
 	known := map[string]bool{}
 	return func(stored wamp.Dict) bool {
@@ -106,6 +106,6 @@ func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
 // whether an event was certainly lost. Called with s.mu held.
 func (b *Broker) notifySkip(s *subscription, from cursor.Position) {
 	reader := s.client.session
-	lost := b.evictions.anyBetween(reader, from, s.follower.at, topicsOf(reader, s.match, s.uri, s.answer.Load()))
+	lost := b.droppedEvents.anyBetween(reader, from, s.follower.at, topicFilter(reader, s.match, s.uri, s.answer.Load()))
 	s.sendNotice(cursor.Gap, lost)
 }

@@ -33,7 +33,7 @@ func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 			o.audience = &audience{}
 		}
 		o.audience.markVerified(name)
-		values, err := names(key, value)
+		values, err := parseNames(key, value)
 		if err != nil && !value.IsNull() {
 			malformed = err
 		}

@@ -32,11 +32,11 @@ type Activation struct {
 // role needs permission to subscribe to wamp.registration.on_active and to call wamp.registration.get_active.
 func (r *Registration) OnActive(ctx context.Context, f func(Activation)) error {
 	w := &activeWatch{r: r, notify: f, changed: make(chan struct{}, 1)}
-	if _, err := r.c.Call(ctx, getActive, r.uri, w.match()); err != nil {
+	if _, err := r.c.Call(ctx, getActive, r.uri, w.matchKwargs()); err != nil {
 		return fmt.Errorf("%s: %w", getActive, err)
 	}
 	var err error
-	if w.events, err = r.c.Subscribe(ctx, onActive, w.event); err != nil {
+	if w.events, err = r.c.Subscribe(ctx, onActive, w.handleEvent); err != nil {
 		return fmt.Errorf("%s: %w", onActive, err)
 	}
 	r.c.mu.Lock()
@@ -64,14 +64,14 @@ type activeCallee struct {
 	Session, Term uint64
 }
 
-func (w *activeWatch) match() Kwargs {
+func (w *activeWatch) matchKwargs() Kwargs {
 	if match, ok := w.r.options["match"]; ok {
 		return Kwargs{"match": match}
 	}
 	return nil
 }
 
-func (w *activeWatch) event(e *Event) {
+func (w *activeWatch) handleEvent(e *Event) {
 	var active activeCallee
 	if e.Decode(nil, nil, &active) == nil && active.URI == w.r.uri {
 		select {
@@ -91,8 +91,8 @@ func (w *activeWatch) set(state Activation) {
 func (w *activeWatch) run() {
 	c := w.r.c
 	for {
-		s, err := c.joined(c.ctx)
-		again := err == nil && w.follow(s)
+		s, err := c.awaitSession(c.ctx)
+		again := err == nil && w.watchSession(s)
 		w.set(Activation{})
 		if !again {
 			_ = w.events.Unsubscribe(c.ctx) // fails only if the client is closed
@@ -103,7 +103,7 @@ func (w *activeWatch) run() {
 
 // watchSession passes each change of the Activation to w.notify, until s or the registration ends. It returns true if the
 // watch should continue in the next session.
-func (w *activeWatch) follow(s *session) bool {
+func (w *activeWatch) watchSession(s *session) bool {
 	for {
 		state, err := w.query(s)
 		w.set(state)
@@ -133,7 +133,7 @@ func (w *activeWatch) query(s *session) (Activation, error) {
 			return Activation{}, err
 		}
 	}
-	answer, err := s.ask(ctx, order{what: wamp.Call, uri: getActive}, &content{args: []any{w.r.uri}, kwargs: w.match()}, nil)
+	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: getActive}, &content{args: []any{w.r.uri}, kwargs: w.matchKwargs()}, nil)
 	if err != nil {
 		return Activation{}, err
 	}

@@ -17,7 +17,7 @@ import (
 
 // maxCallAllHash is the maximum length of the transaction hash passed to CallAll. Routers drop a hash of more than 256
 // bytes, and CallAll appends a dot and each worker's session id of up to 16 digits.
-const maxHashOfAll = 256 - 17
+const maxCallAllHash = 256 - 17
 
 // Instance directs a call to the worker of a pool with this instance name. Pass it in the call's argument list. The call
 // reaches that worker or fails. The caller needs the permission to call wamp.registration.find_callees.
@@ -55,33 +55,33 @@ func (s *Service) CallAll(ctx context.Context, procedure string, args ...any) ([
 }
 
 func (c *Client) callAll(ctx context.Context, procedure string, args []any, retry bool) (_ []Outcome, err error) {
-	what, err := sortedForCall(args)
+	body, err := splitCallArgs(args)
 	if err != nil {
 		return nil, err
 	}
-	if what.progress != nil || what.instance != "" {
+	if body.progress != nil || body.instance != "" {
 		return nil, errors.New("CallAll takes no Progress and no Instance")
 	}
-	what.call = cmp.Or(what.call, &CallOptions{})
-	hash := what.transactionHash()
-	if len(hash) > maxHashOfAll {
-		return nil, fmt.Errorf("the transaction hash has %d bytes: CallAll takes at most %d, because it appends each worker's session", len(hash), maxHashOfAll)
+	body.call = cmp.Or(body.call, &CallOptions{})
+	hash := body.transactionHash()
+	if len(hash) > maxCallAllHash {
+		return nil, fmt.Errorf("the transaction hash has %d bytes: CallAll takes at most %d, because it appends each worker's session", len(hash), maxCallAllHash)
 	}
-	what.call.Retry = what.call.Retry || retry
-	what.ofOnConnect = c.inOnConnect()
+	body.call.Retry = body.call.Retry || retry
+	body.fromOnConnect = c.inOnConnect()
 	if c.cfg.Tracer != nil {
-		end := c.startSending(ctx, Operation{URI: procedure}, &what)
+		end := c.startSending(ctx, Operation{URI: procedure}, &body)
 		defer func() { end(err) }()
 	}
 	began := time.Now()
-	callees, err := c.findCallees(ctx, procedure, &what)
+	callees, err := c.findCallees(ctx, procedure, &body)
 	if err != nil {
 		return nil, err
 	}
 	outcomes := make([]Outcome, len(callees))
 	var parts sync.WaitGroup
 	for i, callee := range callees {
-		part := what.addressedTo(callee, began)
+		part := body.addressedTo(callee, began)
 		part.options["transaction_hash"] = fmt.Sprintf("%s.%d", hash, callee.Session)
 		parts.Go(func() {
 			result, err := c.callWithOptions(ctx, procedure, part)
@@ -100,22 +100,22 @@ func (c *content) transactionHash() string {
 }
 
 // callInstance looks up the worker named by body.instance, and sends the call to that worker.
-func (c *Client) callInstance(ctx context.Context, procedure string, what content) (*Result, error) {
+func (c *Client) callInstance(ctx context.Context, procedure string, body content) (*Result, error) {
 	began := time.Now()
-	callees, err := c.findCallees(ctx, procedure, &what)
+	callees, err := c.findCallees(ctx, procedure, &body)
 	if err != nil {
 		return nil, err
 	}
-	return c.callWithOptions(ctx, procedure, what.addressedTo(callees[0], began))
+	return c.callWithOptions(ctx, procedure, body.addressedTo(callees[0], began))
 }
 
 // findCallees asks the router for the procedure's callees, or only for those named body.instance if that is set. It returns
 // at least one callee, or an error that matches ErrNotExecuted.
-func (c *Client) findCallees(ctx context.Context, procedure string, what *content) ([]addressed.Callee, error) {
-	find := content{args: []any{procedure}, policy: repeatInMove, ofOnConnect: what.ofOnConnect}
-	find.call = &CallOptions{Timeout: what.call.Timeout, Idempotent: what.call.Retry || what.call.Idempotent}
-	if what.instance != "" {
-		find.kwargs = Kwargs{addressed.InstanceKey: string(what.instance)}
+func (c *Client) findCallees(ctx context.Context, procedure string, body *content) ([]addressed.Callee, error) {
+	find := content{args: []any{procedure}, policy: repeatInMove, fromOnConnect: body.fromOnConnect}
+	find.call = &CallOptions{Timeout: body.call.Timeout, Idempotent: body.call.Retry || body.call.Idempotent}
+	if body.instance != "" {
+		find.kwargs = Kwargs{addressed.InstanceKey: string(body.instance)}
 	}
 	var callees []addressed.Callee
 	result, err := c.callWithOptions(ctx, addressed.FindProcedure, find)
@@ -164,9 +164,9 @@ func takeInstance(args []any) ([]any, Instance, error) {
 
 // usesAddressing reports whether a call names a specific callee, or looks up callees for that purpose. See package
 // addressed.
-func addresses(procedure string, options Options) bool {
-	_, names := options[addressed.Option]
-	return names || procedure == addressed.FindProcedure
+func usesAddressing(procedure string, options Options) bool {
+	_, namesCallee := options[addressed.Option]
+	return namesCallee || procedure == addressed.FindProcedure
 }
 
 // cannotAddress returns the error for a call to a specific worker when the router of s lacks that feature, and would pick

@@ -17,19 +17,19 @@ var errNotRegistered = errors.New("no procedure with a lease is registered")
 //
 // A procedure is skipped only if the router states that it has no lease. While that is unknown, the jobs wait: the next
 // procedure may belong to another WampService, and the jobs would then run in two instances.
-type anchors struct {
-	all []*anchor
+type leaseCandidates struct {
+	all []*leaseCandidate
 	// chosen is the procedure whose last lease request the router accepted, or nil. It stays chosen while its registration
 	// is revoked or refused, even for a lack of permission.
-	chosen *anchor
+	chosen *leaseCandidate
 }
 
 // leaseCandidate holds the registration state of a procedure that a Service may name in its lease requests.
-type anchor struct {
+type leaseCandidate struct {
 	uri string
 	// warned is true once the warning has been logged that the jobs wait for this procedure. Only the goroutine that
 	// requests the lease uses it.
-	awaited bool
+	warned bool
 	// latest is the procedure's most recent registration, or nil if it has never been registered.
 	latest atomic.Pointer[Registration]
 	// refusedWithoutLease is true if the router refused the latest REGISTER and stated that the procedure has no lease.
@@ -37,14 +37,14 @@ type anchor struct {
 }
 
 // add appends a candidate for the procedure uri and returns it.
-func (a *anchors) add(uri string) *anchor {
-	added := &anchor{uri: uri}
+func (a *leaseCandidates) add(uri string) *leaseCandidate {
+	added := &leaseCandidate{uri: uri}
 	a.all = append(a.all, added)
 	return added
 }
 
-// note records the outcome of a REGISTER.
-func (a *anchor) note(r *Registration, err error) {
+// recordRegister records the outcome of a REGISTER.
+func (a *leaseCandidate) recordRegister(r *Registration, err error) {
 	if err == nil {
 		a.latest.Store(r)
 	}
@@ -58,7 +58,7 @@ func isRefusalWithoutLease(err error) bool {
 
 // leaseOnce calls Registration.leaseOnce on the chosen procedure, or else on the first procedure that has a lease. If no
 // procedure has a lease, it returns the first refusal.
-func (a *anchors) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
+func (a *leaseCandidates) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
 	if a.chosen != nil {
 		err := a.chosen.leaseOnce(ctx, s, job)
 		if !errors.Is(err, ErrInvalidArgument) {
@@ -83,15 +83,15 @@ func (a *anchors) leaseOnce(ctx context.Context, s *session, job func(context.Co
 	return cmp.Or(firstRefusal, errNotRegistered)
 }
 
-func (a *anchor) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
+func (a *leaseCandidate) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
 	r := a.latest.Load()
 	if r == nil || r.hasEnded() {
-		if !a.awaited && ctx.Err() == nil {
+		if !a.warned && ctx.Err() == nil {
 			slog.Warn("no job runs until its procedure is registered", "uri", a.uri)
 		}
-		a.awaited = true
+		a.warned = true
 		return errNotRegistered
 	}
-	a.awaited = false
+	a.warned = false
 	return r.leaseOnce(ctx, s, job)
 }

@@ -30,11 +30,11 @@ func (cfg *Config) copyAuthExtra() error {
 
 // copyDict returns a deep copy of values, made by encoding and decoding them.
 func copyDict(values map[string]any) (map[string]any, error) {
-	what, err := sorted([]any{Kwargs(values)})
+	body, err := splitArgs([]any{Kwargs(values)})
 	if err != nil {
 		return nil, err
 	}
-	dict, err := wamp.NewDict(wamp.CBOR, what.kwargs)
+	dict, err := wamp.NewDict(wamp.CBOR, body.kwargs)
 	if err != nil {
 		return nil, err
 	}

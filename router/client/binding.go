@@ -15,7 +15,7 @@ import (
 // again in each new session.
 type binding struct {
 	c       *Client
-	what    wamp.MessageType
+	msgType wamp.MessageType
 	uri     string
 	options Options
 	// resumeOptions, if set, returns the SUBSCRIBE options for the next session, including the position in the event history
@@ -23,21 +23,21 @@ type binding struct {
 	resumeOptions func() Options
 	// bind adds the binding to the session's map of procedures or topics, and unbind removes it. Both are called with s.mu
 	// held.
-	bound, unbind func(s *session, id wamp.ID)
+	bind, unbind func(s *session, id wamp.ID)
 
 	// requestLock is a mutex that is held during each request to the router about this binding.
-	turn chan struct{}
-	done chan struct{}
+	requestLock chan struct{}
+	done        chan struct{}
 
-	mu    sync.Mutex
-	on    *session
-	id    wamp.ID
-	ended bool
-	err   error
+	mu      sync.Mutex
+	session *session
+	id      wamp.ID
+	ended   bool
+	err     error
 }
 
-func (b *binding) init(c *Client, what wamp.MessageType, uri string, options []Options) {
-	b.c, b.what, b.uri, b.turn, b.done = c, what, uri, make(chan struct{}, 1), make(chan struct{})
+func (b *binding) init(c *Client, msgType wamp.MessageType, uri string, options []Options) {
+	b.c, b.msgType, b.uri, b.requestLock, b.done = c, msgType, uri, make(chan struct{}, 1), make(chan struct{})
 	for _, o := range options {
 		if b.options == nil {
 			b.options = Options{}
@@ -86,22 +86,22 @@ func (b *binding) end(err error) bool {
 
 // state returns the session in which the binding was last established (nil if none), its id in that session, and whether the
 // binding has ended.
-func (b *binding) place() (on *session, id wamp.ID, ended bool) {
+func (b *binding) state() (on *session, id wamp.ID, ended bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.on, b.id, b.ended
+	return b.session, b.id, b.ended
 }
 
 // lockRequests acquires b.requestLock, or returns the error of ctx. It acquires a free lock even if ctx has ended, as it
 // often has in a deferred Unsubscribe.
-func (b *binding) claim(ctx context.Context) error {
+func (b *binding) lockRequests(ctx context.Context) error {
 	select {
-	case b.turn <- struct{}{}:
+	case b.requestLock <- struct{}{}:
 		return nil
 	default:
 	}
 	select {
-	case b.turn <- struct{}{}:
+	case b.requestLock <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -111,15 +111,15 @@ func (b *binding) claim(ctx context.Context) error {
 // ensure sends the binding's REGISTER or SUBSCRIBE in s and waits for the answer. It does nothing if the binding is already
 // established in s, or has ended.
 func (b *binding) ensure(ctx context.Context, s *session) error {
-	if err := b.claim(ctx); err != nil {
+	if err := b.lockRequests(ctx); err != nil {
 		return err
 	}
-	defer func() { <-b.turn }()
-	if on, _, ended := b.place(); on == s || ended {
+	defer func() { <-b.requestLock }()
+	if on, _, ended := b.state(); on == s || ended {
 		return nil
 	}
-	s.beginAsking(b.target())
-	defer s.endAsking(b.target())
+	s.beginBind(b.target())
+	defer s.endBind(b.target())
 	options := b.options
 	if b.resumeOptions != nil {
 		options = b.resumeOptions()
@@ -127,20 +127,20 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 	// Stop waiting when s is replaced: a stopping router does not answer the REGISTER of a session that is about to move.
 	asking, stop := s.whileCurrent(ctx)
 	defer stop()
-	w, err := s.ask(asking, order{what: b.what, uri: b.uri}, &content{options: options}, func(s *session, id wamp.ID, abandoned bool) {
+	w, err := s.roundTrip(asking, requestHead{msgType: b.msgType, uri: b.uri}, &content{options: options}, func(s *session, id wamp.ID, abandoned bool) {
 		if abandoned {
-			s.giveUp(b.target(), id, nil)
+			s.releaseID(b.target(), id, nil)
 			return
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		b.mu.Lock()
-		b.on, b.id = s, id
+		b.session, b.id = s, id
 		b.mu.Unlock()
-		b.bound(s, id)
+		b.bind(s, id)
 	})
 	if errors.Is(err, context.Canceled) && ctx.Err() == nil {
-		return errGone
+		return errNotBegun
 	}
 	if err != nil {
 		return err
@@ -151,23 +151,23 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 
 // addBinding registers or subscribes b in the current session, and records it so that later sessions restore it. It waits
 // for a connection if there is none.
-func (c *Client) keep(ctx context.Context, b *binding) error {
+func (c *Client) addBinding(ctx context.Context, b *binding) error {
 	c.mu.Lock()
 	if c.conflicts(b) {
 		c.mu.Unlock()
 		return errFollowed
 	}
-	c.kept[b] = struct{}{}
+	c.bindingSet[b] = struct{}{}
 	c.mu.Unlock()
 	for {
-		s, err := c.joined(ctx)
+		s, err := c.awaitSession(ctx)
 		if err == nil {
 			err = b.ensure(ctx, s)
 		}
 		switch {
 		case err == nil:
 			return nil
-		case errors.Is(err, errGone), errors.Is(err, ErrLost):
+		case errors.Is(err, errNotBegun), errors.Is(err, ErrLost):
 			if c.ctx.Err() == nil {
 				continue
 			}
@@ -184,7 +184,7 @@ func (c *Client) keep(ctx context.Context, b *binding) error {
 // ended.
 func (c *Client) drop(b *binding) bool {
 	c.mu.Lock()
-	delete(c.kept, b)
+	delete(c.bindingSet, b)
 	c.mu.Unlock()
 	return b.end(nil)
 }
@@ -192,13 +192,13 @@ func (c *Client) drop(b *binding) bool {
 // release ends the binding and unregisters or unsubscribes it at the router. ctx limits only the wait; the removal happens
 // in any case.
 func (b *binding) release(ctx context.Context) error {
-	if err := b.claim(ctx); err != nil {
+	if err := b.lockRequests(ctx); err != nil {
 		if b.c.drop(b) {
-			go b.removeInTurn(ctx)
+			go b.lockAndRemove(ctx)
 		}
 		return err
 	}
-	defer func() { <-b.turn }()
+	defer func() { <-b.requestLock }()
 	if !b.c.drop(b) {
 		return nil
 	}
@@ -207,20 +207,20 @@ func (b *binding) release(ctx context.Context) error {
 
 // lockAndRemove waits for the request that is restoring the binding, and then removes the binding from its session. The wait
 // is bounded, because that request ends with its session at the latest.
-func (b *binding) removeInTurn(ended context.Context) {
-	b.turn <- struct{}{}
+func (b *binding) lockAndRemove(ended context.Context) {
+	b.requestLock <- struct{}{}
 	_ = b.remove(ended) // release has already returned the context's error
-	<-b.turn
+	<-b.requestLock
 }
 
 // remove unregisters or unsubscribes the binding in its session. The caller must hold b.requestLock.
 func (b *binding) remove(ctx context.Context) error {
-	on, id, _ := b.place()
+	on, id, _ := b.state()
 	if on == nil {
 		return nil
 	}
-	err := on.giveUp(b.target(), id, b.unbind).wait(ctx)
-	if errors.Is(err, errGone) || errors.Is(err, ErrLost) {
+	err := on.releaseID(b.target(), id, b.unbind).wait(ctx)
+	if errors.Is(err, errNotBegun) || errors.Is(err, ErrLost) {
 		return nil // the binding ended with the session
 	}
 	return err
@@ -228,7 +228,7 @@ func (b *binding) remove(ctx context.Context) error {
 
 // handleRevocation handles an unsolicited UNREGISTERED or UNSUBSCRIBED: it ends the affected bindings with the router's
 // reason.
-func (s *session) revoked(m *wamp.Message) {
+func (s *session) handleRevocation(m *wamp.Message) {
 	why := &Error{URI: wamp.ErrCanceled}
 	if reason, _ := m.Dict.Str("reason"); reason != "" {
 		why.URI = strings.Clone(reason)
@@ -240,7 +240,7 @@ func (s *session) revoked(m *wamp.Message) {
 			ended = append(ended, &r.binding)
 		}
 		delete(s.procedures, wamp.ID(id))
-		delete(s.leaving, wamp.ID(id))
+		delete(s.unregistering, wamp.ID(id))
 	}
 	if id, ok := m.Dict.Uint("subscription"); ok {
 		for _, sub := range s.topics[wamp.ID(id)] {
@@ -250,9 +250,9 @@ func (s *session) revoked(m *wamp.Message) {
 	}
 	s.mu.Unlock()
 	for _, b := range ended {
-		if on, _, _ := b.place(); on == s {
+		if on, _, _ := b.state(); on == s {
 			s.c.mu.Lock()
-			delete(s.c.kept, b)
+			delete(s.c.bindingSet, b)
 			s.c.mu.Unlock()
 			b.end(why)
 		}

@@ -25,18 +25,18 @@ func newResult(m *wamp.Message) *Result {
 // the callee or the router is an [*Error]. Nothing is sent if the context has already ended.
 // With [CallOptions] among the arguments, the call can be repeated where that is safe.
 func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Result, err error) {
-	what, err := sortedForCall(args)
+	body, err := splitCallArgs(args)
 	if err != nil {
 		return nil, err
 	}
 	if c.cfg.Tracer != nil {
-		end := c.startSending(ctx, Operation{URI: procedure}, &what)
+		end := c.startSending(ctx, Operation{URI: procedure}, &body)
 		defer func() { end(err) }()
 	}
-	if what.call != nil {
-		return c.callWithOptions(ctx, procedure, what)
+	if body.call != nil {
+		return c.callWithOptions(ctx, procedure, body)
 	}
-	w, err := c.ask(ctx, order{what: wamp.Call, uri: procedure}, &what, nil)
+	w, err := c.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: procedure}, &body, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -55,23 +55,23 @@ func (c *Client) Call(ctx context.Context, procedure string, args ...any) (_ *Re
 // with the same 256 KiB use 125 MiB. Call keeps no copy, and neither does Go with CallOptions, whose arguments must
 // therefore not change until done runs.
 func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure string, args ...any) {
-	what, err := sortedForCall(args)
+	body, err := splitCallArgs(args)
 	if err != nil {
 		done(nil, err)
 		return
 	}
-	what.progress = nil
+	body.progress = nil
 	if c.cfg.Tracer != nil {
-		done = endingSpan(c.startSending(ctx, Operation{URI: procedure}, &what), done)
+		done = endingSpan(c.startSending(ctx, Operation{URI: procedure}, &body), done)
 	}
-	if what.call != nil {
-		what.ofOnConnect = c.inOnConnect()
-		go c.finishWithOptions(ctx, done, procedure, what)
+	if body.call != nil {
+		body.fromOnConnect = c.inOnConnect()
+		go c.finishWithOptions(ctx, done, procedure, body)
 		return
 	}
-	a := asyncs.Get().(*async)
-	a.c, a.ctx, a.then, a.procedure, a.what = c, ctx, done, procedure, what
-	if a.err = a.freeze(); a.err != nil {
+	a := asyncCallPool.Get().(*asyncCall)
+	a.c, a.ctx, a.callback, a.procedure, a.body = c, ctx, done, procedure, body
+	if a.err = a.copyArguments(); a.err != nil {
 		a.do()
 		return
 	}
@@ -86,15 +86,15 @@ func endingSpan(end func(error), done func(*Result, error)) func(*Result, error)
 	}
 }
 
-func (c *Client) finishWithOptions(ctx context.Context, done func(*Result, error), procedure string, what content) {
-	done(c.callWithOptions(ctx, procedure, what))
+func (c *Client) finishWithOptions(ctx context.Context, done func(*Result, error), procedure string, body content) {
+	done(c.callWithOptions(ctx, procedure, body))
 }
 
 // requestHead holds the message type of a request and the URI or id that the request refers to.
-type order struct {
-	what wamp.MessageType
-	uri  string
-	id   wamp.ID
+type requestHead struct {
+	msgType wamp.MessageType
+	uri     string
+	id      wamp.ID
 }
 
 // waiter passes the answer to a request from the reader goroutine to the goroutine that is blocked on that request.
@@ -142,7 +142,7 @@ func (w *waiter) free() {
 }
 
 func (w *waiter) answered(s *session, request wamp.ID, m *wamp.Message, err error) bool {
-	if m != nil && progressing(m) {
+	if m != nil && isProgressive(m) {
 		w.addPart(s, m)
 		return true
 	}
@@ -150,9 +150,9 @@ func (w *waiter) answered(s *session, request wamp.ID, m *wamp.Message, err erro
 		err = s.answerError(m)
 	}
 	var position *repeat
-	if s.handsBack(m, err, w.policy) {
+	if s.shouldRepeat(m, err, w.policy) {
 		position = s.addRepeat(request, w.uri, m)
-		err = errGone
+		err = errNotBegun
 	}
 	w.mu.Lock()
 	switch {
@@ -181,7 +181,7 @@ func (w *waiter) wake() {
 
 // wait blocks until the request or ctx has ended, and returns the error of either. Meanwhile it passes progressive results
 // to w.progress.
-func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, of wamp.MessageType) error {
+func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, msgType wamp.MessageType) error {
 	canceled := ctx.Done()
 	for {
 		if canceled == nil {
@@ -190,7 +190,7 @@ func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, of wamp.Messa
 			select {
 			case <-w.ready:
 			case <-canceled:
-				if w.cancel(s, id, of) {
+				if w.cancel(s, id, msgType) {
 					return ctx.Err()
 				}
 				canceled = nil // too late to cancel: the answer has arrived
@@ -202,7 +202,7 @@ func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, of wamp.Messa
 		w.parts = nil
 		w.mu.Unlock()
 		if !w.deliver(ctx, parts) {
-			w.cancel(s, id, of)
+			w.cancel(s, id, msgType)
 			return ctx.Err()
 		}
 		if done {
@@ -212,8 +212,8 @@ func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, of wamp.Messa
 }
 
 // cancel abandons the request, and sends CANCEL if it is a call. It returns false if the answer has already arrived.
-func (w *waiter) cancel(s *session, id wamp.ID, of wamp.MessageType) bool {
-	if of == wamp.Register || of == wamp.Subscribe { // keep the request open: undoing it needs the id in the answer
+func (w *waiter) cancel(s *session, id wamp.ID, msgType wamp.MessageType) bool {
+	if msgType == wamp.Register || msgType == wamp.Subscribe { // keep the request open: undoing it needs the id in the answer
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.abandoned = !w.done
@@ -222,7 +222,7 @@ func (w *waiter) cancel(s *session, id wamp.ID, of wamp.MessageType) bool {
 	if !s.forget(id) {
 		return false
 	}
-	if of == wamp.Call {
+	if msgType == wamp.Call {
 		s.cancel(id)
 	}
 	return true
@@ -234,14 +234,14 @@ func (s *session) cancel(call wamp.ID) {
 
 // roundTrip sends a request and waits for its answer. If the session ends before the router has begun the request, it sends
 // the request again in the next session.
-func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
+func (c *Client) roundTrip(ctx context.Context, o requestHead, body *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
 	for {
-		s, err := c.sessionFor(ctx, ctx, o, what)
+		s, err := c.sessionFor(ctx, ctx, o, body)
 		if err != nil {
 			return nil, err
 		}
-		w, err := s.ask(ctx, o, what, bind)
-		if err != errGone { //nolint:errorlint // it is never wrapped
+		w, err := s.roundTrip(ctx, o, body, bind)
+		if err != errNotBegun { //nolint:errorlint // it is never wrapped
 			return w, err
 		}
 	}
@@ -249,23 +249,23 @@ func (c *Client) ask(ctx context.Context, o order, what *content, bind func(*ses
 
 // roundTrip sends a request in this session and waits for its answer. Unlike Client.roundTrip, it does not retry in the next
 // session.
-func (s *session) ask(ctx context.Context, o order, what *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
+func (s *session) roundTrip(ctx context.Context, o requestHead, body *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
 	var w *waiter
-	if what.progress == nil {
+	if body.progress == nil {
 		w = s.c.newWaiter()
 	} else {
-		w = &waiter{ready: make(chan struct{}, 1), progress: what.progress}
+		w = &waiter{ready: make(chan struct{}, 1), progress: body.progress}
 	}
-	w.policy = what.policy
+	w.policy = body.policy
 	w.uri = o.uri
 	if bind != nil {
 		w.bind = func(id wamp.ID, abandoned bool) { bind(s, id, abandoned) }
 	}
-	id, err := s.ship(ctx, o, what, w)
+	id, err := s.encodeAndSend(ctx, o, body, w)
 	if err == nil {
-		err = w.wait(ctx, s, id, o.what)
-		if err == errGone { //nolint:errorlint // it is never wrapped
-			what.repeat = w.repeat
+		err = w.wait(ctx, s, id, o.msgType)
+		if err == errNotBegun { //nolint:errorlint // it is never wrapped
+			body.repeat = w.repeat
 		}
 	}
 	if err != nil {
@@ -277,9 +277,9 @@ func (s *session) ask(ctx context.Context, o order, what *content, bind func(*se
 
 // encodeAndSend sends a request in this session and returns its request id. r receives the answer, and is nil if none is
 // expected.
-func (s *session) ship(ctx context.Context, o order, what *content, r receiver) (id wamp.ID, err error) {
-	if what.repeat != nil {
-		return s.shipRepeat(ctx, o, what, r)
+func (s *session) encodeAndSend(ctx context.Context, o requestHead, body *content, r receiver) (id wamp.ID, err error) {
+	if body.repeat != nil {
+		return s.sendRepeat(ctx, o, body, r)
 	}
 	if err := ctx.Err(); err != nil {
 		return 0, err
@@ -288,29 +288,29 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 		return 0, &Error{URI: wamp.ErrInvalidURI, Args: []any{"the URI is not valid UTF-8"}}
 	}
 	// Lease and token renewals do not wait for room: a stream may keep the send queue full until the lease or token expires.
-	if s.conn.Full() && o.uri != takeLease && o.uri != contract.RenewTokenProcedure {
+	if s.conn.Full() && o.uri != leaseProcedure && o.uri != contract.RenewTokenProcedure {
 		if err := s.conn.WaitRoom(ctx); err != nil {
-			return 0, s.refused(err)
+			return 0, s.handleSendError(err)
 		}
 	}
-	b := scratches.Get().(*scratch)
+	b := scratchPool.Get().(*scratch)
 	defer b.free()
-	b.m.Type, b.m.URI, b.m.ID = o.what, o.uri, o.id
-	if b.m.Payload, b.b, err = what.payload(s.format, b.b); err != nil {
+	b.m.Type, b.m.URI, b.m.ID = o.msgType, o.uri, o.id
+	if b.m.Payload, b.b, err = body.payload(s.format, b.b); err != nil {
 		return 0, err
 	}
-	options := what.options
-	if o.what == wamp.Call || o.what == wamp.Publish {
+	options := body.options
+	if o.msgType == wamp.Call || o.msgType == wamp.Publish {
 		options = withTrace(ctx, options)
 	}
-	if what.progress != nil {
+	if body.progress != nil {
 		options = merged(Options{"receive_progress": true}, options)
 	}
-	if !s.abilities.AddressedCalls && o.what == wamp.Call && addresses(o.uri, options) {
+	if !s.abilities.AddressedCalls && o.msgType == wamp.Call && usesAddressing(o.uri, options) {
 		return 0, cannotAddress(s)
 	}
 	if options != nil {
-		if b.m.Dict, err = s.dict(options); err != nil {
+		if b.m.Dict, err = s.encodeOptions(options); err != nil {
 			return 0, err
 		}
 	}
@@ -321,7 +321,7 @@ func (s *session) ship(ctx context.Context, o order, what *content, r receiver) 
 }
 
 // encodeOptions encodes the options of a message. It converts a time.Duration timeout to the router's unit.
-func (s *session) dict(options Options) (wamp.Dict, error) {
+func (s *session) encodeOptions(options Options) (wamp.Dict, error) {
 	if d, ok := options["timeout"].(time.Duration); ok {
 		options = maps.Clone(options)
 		options["timeout"] = s.abilities.Timeout(d)
@@ -330,13 +330,13 @@ func (s *session) dict(options Options) (wamp.Dict, error) {
 }
 
 // asyncCall is the state of a call made with Client.Go, whose outcome is passed to a callback.
-type async struct {
+type asyncCall struct {
 	c         *Client
 	ctx       context.Context
-	then      func(*Result, error)
+	callback  func(*Result, error)
 	procedure string
-	what      content
-	watch     *watch // nil if ctx can never be canceled
+	body      content
+	watch     *cancelWatch // nil if ctx can never be canceled
 	result    *Result
 	err       error
 	// payload holds the encoded arguments. The positional arguments are stored in buffer, which later calls reuse.
@@ -344,49 +344,49 @@ type async struct {
 	buffer  []byte
 }
 
-var asyncs = sync.Pool{New: func() any { return &async{buffer: make([]byte, 0, 64)} }}
+var asyncCallPool = sync.Pool{New: func() any { return &asyncCall{buffer: make([]byte, 0, 64)} }}
 
 // copyArguments encodes the arguments and clones the options. The call may have to be resent after Go has returned, when the
 // program is free to modify them.
-func (a *async) freeze() (err error) {
-	a.payload, a.buffer, err = a.what.payload(a.c.cfg.Serialization, a.buffer)
-	a.what = content{encoded: &a.payload, options: maps.Clone(a.what.options), policy: a.what.policy}
+func (a *asyncCall) copyArguments() (err error) {
+	a.payload, a.buffer, err = a.body.payload(a.c.cfg.Serialization, a.buffer)
+	a.body = content{encoded: &a.payload, options: maps.Clone(a.body.options), policy: a.body.policy}
 	return err
 }
 
 // cancelWatch cancels an asynchronous call when the call's context ends.
-type watch struct {
+type cancelWatch struct {
 	s    *session
 	id   wamp.ID
 	sent chan struct{} // closed when id is known
 	stop func() bool
 }
 
-func (a *async) watched(s *session) {
-	w := &watch{s: s, sent: make(chan struct{})}
+func (a *asyncCall) startCancelWatch(s *session) {
+	w := &cancelWatch{s: s, sent: make(chan struct{})}
 	w.stop = context.AfterFunc(a.ctx, func() {
 		<-w.sent
 		if s.forget(w.id) {
 			s.cancel(w.id)
-			a.then(nil, a.ctx.Err())
+			a.callback(nil, a.ctx.Err())
 		}
 	})
 	a.watch = w
 }
 
 // start waits for a session and sends the call. If sending fails, it passes the error to the callback.
-func (a *async) start() {
-	o := order{what: wamp.Call, uri: a.procedure}
+func (a *asyncCall) start() {
+	o := requestHead{msgType: wamp.Call, uri: a.procedure}
 	for {
-		s, err := a.c.sessionFor(a.ctx, a.ctx, o, &a.what)
+		s, err := a.c.sessionFor(a.ctx, a.ctx, o, &a.body)
 		if err == nil {
 			if a.ctx.Done() != nil {
-				a.watched(s)
+				a.startCancelWatch(s)
 			}
 			// Read a.watch now: the answer may arrive, and another call reuse a, before encodeAndSend returns.
 			w := a.watch
 			var id wamp.ID
-			id, err = s.ship(a.ctx, o, &a.what, a)
+			id, err = s.encodeAndSend(a.ctx, o, &a.body, a)
 			if w != nil {
 				w.id = id
 				close(w.sent)
@@ -397,7 +397,7 @@ func (a *async) start() {
 			if w != nil {
 				w.stop()
 			}
-			if err == errGone { //nolint:errorlint // it is never wrapped
+			if err == errNotBegun { //nolint:errorlint // it is never wrapped
 				continue
 			}
 		}
@@ -407,8 +407,8 @@ func (a *async) start() {
 	}
 }
 
-func (a *async) answered(s *session, request wamp.ID, m *wamp.Message, err error) bool {
-	if m != nil && progressing(m) {
+func (a *asyncCall) answered(s *session, request wamp.ID, m *wamp.Message, err error) bool {
+	if m != nil && isProgressive(m) {
 		return true
 	}
 	if a.watch != nil {
@@ -418,8 +418,8 @@ func (a *async) answered(s *session, request wamp.ID, m *wamp.Message, err error
 		err = s.answerError(m)
 	}
 	switch {
-	case s.handsBack(m, err, a.what.policy):
-		a.what.repeat = s.addRepeat(request, a.procedure, m)
+	case s.shouldRepeat(m, err, a.body.policy):
+		a.body.repeat = s.addRepeat(request, a.procedure, m)
 		go a.start()
 		return true
 	case err != nil:
@@ -427,19 +427,19 @@ func (a *async) answered(s *session, request wamp.ID, m *wamp.Message, err error
 	default:
 		a.result = newResult(m)
 	}
-	if m == nil || s.answers.apart() {
+	if m == nil || s.callbackGroup.shouldOffload() {
 		go a.do()
 		return true
 	}
-	return s.guard.run(&s.answers, a)
+	return s.watchdog.run(&s.callbackGroup, a)
 }
 
 // do runs the call's callback. It first returns a to the pool, so that a new call made in the callback can reuse it.
-func (a *async) do() {
-	then, result, err := a.then, a.result, a.err
-	if a.watch == nil && cap(a.buffer) <= mostKept { // a cancelWatch may still refer to a
-		*a = async{buffer: a.buffer}
-		asyncs.Put(a)
+func (a *asyncCall) do() {
+	callback, result, err := a.callback, a.result, a.err
+	if a.watch == nil && cap(a.buffer) <= maxPooledBuffer { // a cancelWatch may still refer to a
+		*a = asyncCall{buffer: a.buffer}
+		asyncCallPool.Put(a)
 	}
-	then(result, err)
+	callback(result, err)
 }

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	leastBackoff   = 50 * time.Millisecond
+	minBackoff     = 50 * time.Millisecond
 	defaultBackoff = 10 * time.Second
 
 	defaultKeepAlive      = 10 * time.Second
@@ -34,7 +34,7 @@ const (
 	// parallelRequests is how many registrations and subscriptions are made or ended at once.
 	parallelRequests = 64
 	// onConnectGrace is how long a running Config.OnConnect can delay the reconnect after its session has ended.
-	onConnectPatience = 5 * time.Second
+	onConnectGrace = 5 * time.Second
 )
 
 // Config configures a client's connection. Addresses and Realm are required.
@@ -128,7 +128,7 @@ type Client struct {
 	cfg Config
 	// redialsNext is true if a hanging connection attempt is raced against the next address, rather than against the same
 	// address. See Config.RedialAfter.
-	overtakes bool
+	redialsNext bool
 	// watchesIdle is true if Config.SilenceTimeout also applies while the client is idle, as in a Service.
 	watchesIdle bool
 	// logsRetries is true if Config.OnError is a Service's default function, which logs the error.
@@ -136,7 +136,7 @@ type Client struct {
 	ctx         context.Context // ends with Close
 	stop        context.CancelFunc
 	running     sync.WaitGroup
-	live        atomic.Pointer[session]
+	current     atomic.Pointer[session]
 	waiters     sync.Pool
 	// registrations counts the calls of Register.
 	registrations atomic.Uint64
@@ -148,13 +148,13 @@ type Client struct {
 	// at the same time. A Service shares the mutex with the clients that Service.Events creates.
 	loginMu *sync.Mutex
 	// onConnectLock is a mutex that is held while Config.OnConnect runs.
-	onConnectTurn chan struct{}
+	onConnectLock chan struct{}
 
-	mu       sync.Mutex
-	changed  chan struct{} // closed and replaced when a session becomes current
-	sessions map[*session]struct{}
-	kept     map[*binding]struct{}
-	follows  bool // true once Follow has been called
+	mu         sync.Mutex
+	changed    chan struct{} // closed and replaced when a session becomes current
+	sessions   map[*session]struct{}
+	bindingSet map[*binding]struct{}
+	follows    bool // true once Follow has been called
 }
 
 var errNoAddress = errors.New("no address to connect to")
@@ -180,7 +180,7 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 
 // newClient returns a client that is not connected.
 func newClient(cfg Config) *Client {
-	overtakes := cfg.Spread || cfg.RedialAfter > 0
+	redialsNext := cfg.Spread || cfg.RedialAfter > 0
 	if cfg.Spread {
 		cfg.Addresses = slices.Clone(cfg.Addresses)
 		rand.Shuffle(len(cfg.Addresses), reflect.Swapper(cfg.Addresses))
@@ -201,8 +201,8 @@ func newClient(cfg Config) *Client {
 		cfg.KeepAlive = defaultKeepAlive
 	}
 	c := &Client{
-		cfg: cfg, overtakes: overtakes, changed: make(chan struct{}), sessions: map[*session]struct{}{}, kept: map[*binding]struct{}{},
-		onConnectTurn: make(chan struct{}, 1), loginMu: new(sync.Mutex),
+		cfg: cfg, redialsNext: redialsNext, changed: make(chan struct{}), sessions: map[*session]struct{}{}, bindingSet: map[*binding]struct{}{},
+		onConnectLock: make(chan struct{}, 1), loginMu: new(sync.Mutex),
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c
@@ -228,7 +228,7 @@ func (c *Client) joinAny(ctx context.Context) (*session, error) {
 // closed.
 func (c *Client) connectAndRun() {
 	retries := retryLog{client: c, subject: "connection"}
-	for backoff := leastBackoff; ; backoff = min(2*backoff, c.cfg.MaxBackoff) {
+	for backoff := minBackoff; ; backoff = min(2*backoff, c.cfg.MaxBackoff) {
 		s, err := c.joinAny(c.ctx)
 		if err == nil {
 			retries.succeeded()
@@ -247,22 +247,22 @@ func (c *Client) connectAndRun() {
 
 // Session returns the current session, or the zero Session while the client is not connected.
 func (c *Client) Session() Session {
-	if s := c.live.Load(); s != nil {
+	if s := c.current.Load(); s != nil {
 		return s.Session
 	}
 	return Session{}
 }
 
 // awaitSession returns the current session, in which new requests are sent. It blocks while the client is not connected.
-func (c *Client) joined(ctx context.Context) (*session, error) {
-	if s := c.live.Load(); s != nil {
+func (c *Client) awaitSession(ctx context.Context) (*session, error) {
+	if s := c.current.Load(); s != nil {
 		return s, nil
 	}
 	for {
 		c.mu.Lock()
 		changed := c.changed
 		c.mu.Unlock()
-		if s := c.live.Load(); s != nil {
+		if s := c.current.Load(); s != nil {
 			return s, nil
 		}
 		select {
@@ -276,30 +276,30 @@ func (c *Client) joined(ctx context.Context) (*session, error) {
 }
 
 // setCurrent makes s the session for new requests, and wakes the goroutines in awaitSession.
-func (c *Client) use(s *session) {
+func (c *Client) setCurrent(s *session) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.live.Store(s)
+	c.current.Store(s)
 	close(c.changed)
 	c.changed = make(chan struct{})
 }
 
 // clearCurrent unsets the current session if it is s, so that new requests wait for the next session.
-func (c *Client) lose(s *session) { c.live.CompareAndSwap(s, nil) }
+func (c *Client) clearCurrent(s *session) { c.current.CompareAndSwap(s, nil) }
 
 // run keeps the client connected until it is closed. It restores the registrations and subscriptions in each session,
 // starting with s, and opens a new session when one ends.
 func (c *Client) run(s *session) {
-	backoff := leastBackoff
+	backoff := minBackoff
 	for {
 		since := time.Now()
 		c.restore(s)
-		if s.hold != nil {
-			s.hold.end()
+		if s.gate != nil {
+			s.gate.releaseAll()
 		}
 		<-s.ctx.Done()
 		next := s.awaitSuccessor()
-		c.lose(s)
+		c.clearCurrent(s)
 		if c.ctx.Err() != nil {
 			return
 		}
@@ -311,14 +311,14 @@ func (c *Client) run(s *session) {
 		retries := retryLog{client: c, subject: "connection"}
 		retries.failed(fmt.Errorf("%s: the session ended: %w", redact.Address(s.Address), s.reason()))
 		if time.Since(since) > c.cfg.MaxBackoff {
-			backoff = leastBackoff
+			backoff = minBackoff
 		}
 		wait := jittered(backoff)
 		// No jitter is needed: a stopping router already staggers the disconnection of its clients.
-		if s.dismissed() {
+		if s.isRouterStopping() {
 			wait = 0
 		}
-		at := s.at
+		at := s.addressIndex
 		for ; next == nil; wait = jittered(backoff) {
 			if !pause(c.ctx, wait) {
 				return
@@ -363,7 +363,7 @@ func pause(ctx context.Context, d time.Duration) bool {
 // restore establishes the client's registrations and subscriptions in s, and then runs Config.OnConnect. It retries with a
 // back-off until it succeeds or s ends.
 func (c *Client) restore(s *session) {
-	backoff := leastBackoff
+	backoff := minBackoff
 	retries := retryLog{client: c, subject: "registrations and subscriptions"}
 	attempted := sync.OnceFunc(func() { close(s.restored) })
 	for {
@@ -391,7 +391,7 @@ func (c *Client) restore(s *session) {
 // request made by OnConnect then needs the next session, so an unlimited wait would deadlock.
 func (c *Client) runOnConnect(s *session) {
 	select {
-	case c.onConnectTurn <- struct{}{}:
+	case c.onConnectLock <- struct{}{}:
 	case <-s.ctx.Done():
 		return
 	}
@@ -399,12 +399,12 @@ func (c *Client) runOnConnect(s *session) {
 	c.running.Go(func() {
 		defer returned()
 		c.callOnConnect(s)
-		<-c.onConnectTurn
+		<-c.onConnectLock
 	})
 	select {
 	case <-running.Done():
 	case <-s.ctx.Done():
-		pause(running, onConnectPatience)
+		pause(running, onConnectGrace)
 	}
 }
 
@@ -415,11 +415,11 @@ func (c *Client) restoreAll(s *session) error {
 	return inParallel(len(all), func(i int) error {
 		b := all[i]
 		err := b.ensure(s.ctx, s)
-		on, _, _ := b.place()
+		on, _, _ := b.state()
 		// Ignore a binding that has never been established: its Register or Subscribe call is still running, and returns the
 		// error itself.
 		if err != nil && on != nil {
-			return fmt.Errorf("%s of %s is not restored yet: %w", b.what, b.uri, err)
+			return fmt.Errorf("%s of %s is not restored yet: %w", b.msgType, b.uri, err)
 		}
 		return nil
 	})
@@ -429,7 +429,7 @@ func (c *Client) restoreAll(s *session) error {
 func (c *Client) bindings() []*binding {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Collect(maps.Keys(c.kept))
+	return slices.Collect(maps.Keys(c.bindingSet))
 }
 
 // inParallel calls request for the numbers below n, at most parallelRequests at once. It returns one of the errors.
@@ -458,7 +458,7 @@ func (c *Client) Shutdown(ctx context.Context) error {
 
 // stopServing ends the registrations, and waits until their calls are answered.
 func (c *Client) stopServing(ctx context.Context) error {
-	registered := slices.DeleteFunc(c.bindings(), func(b *binding) bool { return b.what != wamp.Register })
+	registered := slices.DeleteFunc(c.bindings(), func(b *binding) bool { return b.msgType != wamp.Register })
 	err := inParallel(len(registered), func(i int) error {
 		err := registered[i].release(ctx)
 		if errors.Is(err, &Error{URI: wamp.ErrNoSuchRegistration}) {
@@ -474,7 +474,7 @@ func (c *Client) stopServing(ctx context.Context) error {
 	sessions := slices.Collect(maps.Keys(c.sessions))
 	c.mu.Unlock()
 	for _, s := range sessions {
-		if err := s.quiet(ctx); err != nil {
+		if err := s.awaitIdle(ctx); err != nil {
 			return err
 		}
 	}
@@ -489,8 +489,8 @@ func (c *Client) abandonRequests() {
 	sessions := slices.Collect(maps.Keys(c.sessions))
 	c.mu.Unlock()
 	for _, s := range sessions {
-		c.lose(s)
-		s.part()
+		c.clearCurrent(s)
+		s.beginClose()
 	}
 }
 
@@ -505,12 +505,12 @@ func (c *Client) Close() {
 	for s := range c.sessions {
 		sessions = append(sessions, s)
 	}
-	kept := c.kept
-	c.kept = map[*binding]struct{}{}
+	kept := c.bindingSet
+	c.bindingSet = map[*binding]struct{}{}
 	c.mu.Unlock()
 	for _, s := range sessions {
-		c.lose(s)
-		s.part()
+		c.clearCurrent(s)
+		s.beginClose()
 	}
 	for _, s := range sessions {
 		<-s.ended

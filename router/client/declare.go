@@ -49,10 +49,10 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 	signature.URI = uri
 	handler = s.serviceHandler(handler)
 	s.declare(func() {
-		anchor := s.anchors.add(uri)
+		candidate := s.leaseCandidates.add(uri)
 		bind := func(ctx context.Context) (*binding, error) {
 			r, err := s.client.Register(ctx, uri, handler, all)
-			anchor.note(r, err)
+			candidate.recordRegister(r, err)
 			if err != nil {
 				return nil, err
 			}
@@ -107,8 +107,8 @@ func (s *Service) Follow(topic string, handler func(*Event), onGap func(), optio
 		}
 		// The previous subscription was revoked and its position in the history is lost, so report a gap.
 		if followed {
-			sub.queue.Lock()
-			defer sub.queue.Unlock()
+			sub.queueMu.Lock()
+			defer sub.queueMu.Unlock()
 			sub.queueGap()
 		}
 		followed = true
@@ -199,7 +199,7 @@ func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) erro
 // bindWithRetries registers or subscribes d, and retries with a back-off after each temporary refusal. It calls refused
 // before each retry.
 func (s *Service) bindWithRetries(ctx context.Context, d declaration, retries *retryLog, refused func()) (*binding, error) {
-	for backoff := leastBackoff; ; backoff = min(2*backoff, maxBindBackoff) {
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxBindBackoff) {
 		b, err := d.bind(ctx)
 		if err == nil {
 			retries.succeeded()

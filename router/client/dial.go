@@ -16,13 +16,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// dialed is the result of one attempt to connect.
-type dialed struct {
-	conn  transport.Conn
-	stats *transport.Stats // traffic counters of this connection only
-	at    int              // index in Config.Addresses
-	took  time.Duration
-	err   error
+// dialResult is the result of one attempt to connect.
+type dialResult struct {
+	conn         transport.Conn
+	stats        *transport.Stats // traffic counters of this connection only
+	addressIndex int              // index in Config.Addresses
+	took         time.Duration
+	err          error
 }
 
 // headStart is how long an address may hang before the next address is tried in parallel. It does not apply if
@@ -42,14 +42,14 @@ func headStartWithin(ctx context.Context) time.Duration {
 // succeed. With c.redialsNext, they go to the following addresses. Otherwise dial tries the same address again, where a load
 // balancer can choose another router, and tries each following address only after headStart. No attempt is canceled before
 // dialTimeout, so a slow network connects too.
-func (c *Client) dial(ctx context.Context, first int) dialed {
+func (c *Client) dial(ctx context.Context, first int) dialResult {
 	// Get the headers before the timers start, so that a slow HeaderFunc does not look like a slow address.
 	header, err := c.handshakeHeader(ctx)
 	if err != nil {
-		return dialed{at: first, err: err}
+		return dialResult{addressIndex: first, err: err}
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
-	results := make(chan dialed)
+	results := make(chan dialResult)
 	var attempts sync.WaitGroup
 	defer attempts.Wait()
 	defer cancel()
@@ -79,7 +79,7 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 		latest = to % len(c.cfg.Addresses)
 		begin(latest)
 		fallback = nil
-		if !c.overtakes && (latest+1)%len(c.cfg.Addresses) != first {
+		if !c.redialsNext && (latest+1)%len(c.cfg.Addresses) != first {
 			fallback = time.After(headStartWithin(ctx))
 		}
 	}
@@ -95,9 +95,9 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 			if result.err == nil {
 				return result
 			}
-			failures[result.at] = result.err
+			failures[result.addressIndex] = result.err
 			pending--
-			if fallback != nil && result.at == latest && latest != first && ctx.Err() == nil {
+			if fallback != nil && result.addressIndex == latest && latest != first && ctx.Err() == nil {
 				advance(latest + 1)
 			}
 		case <-fallback:
@@ -108,7 +108,7 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 			if ctx.Err() != nil {
 				continue
 			}
-			if c.overtakes {
+			if c.redialsNext {
 				advance(latest + 1)
 			} else {
 				begin(first)
@@ -117,17 +117,17 @@ func (c *Client) dial(ctx context.Context, first int) dialed {
 			redial.Reset(delay)
 		}
 	}
-	return dialed{at: first, err: errors.Join(failures...)}
+	return dialResult{addressIndex: first, err: errors.Join(failures...)}
 }
 
-func (c *Client) dialAddress(ctx context.Context, at int, header http.Header) dialed {
+func (c *Client) dialAddress(ctx context.Context, at int, header http.Header) dialResult {
 	dialer := &transport.Dialer{TLS: reread.Current(c.cfg.TLS), NetDial: c.cfg.NetDial, Header: header, Config: transport.Config{KeepAlive: c.cfg.KeepAlive}}
 	began := time.Now()
 	conn, err := dialer.Dial(ctx, c.cfg.Addresses[at], c.cfg.Serialization)
 	if mayLackTLS(c.cfg.Addresses[at], err) {
 		err = fmt.Errorf("%w; the port may have no TLS", err)
 	}
-	return dialed{conn: conn, stats: &dialer.Stats, at: at, took: time.Since(began), err: err}
+	return dialResult{conn: conn, stats: &dialer.Stats, addressIndex: at, took: time.Since(began), err: err}
 }
 
 // mayLackTLS reports whether address uses TLS and err shows that the peer closed the connection. A router does that when it

@@ -42,7 +42,7 @@ var (
 
 // errNotBegun means that the session ended or moved before the router began a request. The request can safely be sent again
 // in the next session.
-var errGone = errors.New("the session is over")
+var errNotBegun = errors.New("the session is over")
 
 // runtimeError is the error URI that a caller receives when a handler returns an ordinary Go error. Autobahn uses the same
 // URI.

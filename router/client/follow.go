@@ -15,7 +15,7 @@ var errFollowed = errors.New("a client that follows a topic can have no other su
 
 // followState tracks a subscription's position in the event history, for Follow and Service.Events. It is guarded by
 // Subscription.queueMu.
-type following struct {
+type followState struct {
 	onGap    func()
 	position string
 	sessions int  // number of sessions that have subscribed so far
@@ -40,7 +40,7 @@ func (c *Client) Follow(ctx context.Context, topic string, handler func(*Event),
 }
 
 func newFollower(handler func(*Event), onGap func(), around hooks) *Subscription {
-	sub := &Subscription{handler: handler, hooks: around, following: &following{onGap: onGap}}
+	sub := &Subscription{handler: handler, hooks: around, following: &followState{onGap: onGap}}
 	sub.resumeOptions = sub.withPosition
 	return sub
 }
@@ -51,8 +51,8 @@ func (c *Client) conflicts(b *binding) bool {
 	if c.follows = c.follows || b.resumeOptions != nil; !c.follows {
 		return false
 	}
-	for other := range c.kept {
-		if (b.resumeOptions != nil || other.resumeOptions != nil) && other.what == b.what && other.key() == b.key() {
+	for other := range c.bindingSet {
+		if (b.resumeOptions != nil || other.resumeOptions != nil) && other.msgType == b.msgType && other.key() == b.key() {
 			if b.hasTypedPattern() == other.hasTypedPattern() {
 				return true
 			}
@@ -64,8 +64,8 @@ func (c *Client) conflicts(b *binding) bool {
 }
 
 func (sub *Subscription) withPosition() Options {
-	sub.queue.Lock()
-	defer sub.queue.Unlock()
+	sub.queueMu.Lock()
+	defer sub.queueMu.Unlock()
 	options := Options{}
 	maps.Copy(options, sub.options)
 	options[cursor.Key] = sub.following.position
@@ -74,9 +74,9 @@ func (sub *Subscription) withPosition() Options {
 
 // handleSubscribed updates the state of a Follow subscription on each SUBSCRIBED. After a reconnect without a known
 // position, it reports a gap. With a position, it gives the router confirmWait to confirm the resumption.
-func (sub *Subscription) subscribedAgain() {
-	sub.queue.Lock()
-	defer sub.queue.Unlock()
+func (sub *Subscription) handleSubscribed() {
+	sub.queueMu.Lock()
+	defer sub.queueMu.Unlock()
 	if f := sub.following; f != nil {
 		if f.resuming = f.position != ""; f.sessions > 0 && !f.resuming {
 			sub.queueGap()
@@ -93,11 +93,11 @@ func (sub *Subscription) subscribedAgain() {
 const confirmWait = 5 * time.Second
 
 func (sub *Subscription) giveUpResuming(session int) {
-	if _, _, ended := sub.place(); ended {
+	if _, _, ended := sub.state(); ended {
 		return
 	}
-	sub.queue.Lock()
-	defer sub.queue.Unlock()
+	sub.queueMu.Lock()
+	defer sub.queueMu.Unlock()
 	if f := sub.following; f.resuming && f.sessions == session {
 		f.resuming, f.position = false, ""
 		sub.queueGap()
@@ -133,7 +133,7 @@ func (sub *Subscription) track(e *Event) bool {
 
 // signalOverflow queues the overflow sentinel for a Service.Events subscription whose queue is full, and returns true. For
 // other subscriptions it returns false. sub.queueMu must be held.
-func (sub *Subscription) overflows() bool {
+func (sub *Subscription) signalOverflow() bool {
 	f := sub.following
 	if f == nil || f.overflow == nil {
 		return false

@@ -7,17 +7,17 @@ import (
 
 const (
 	// watchdogInterval is the time between two checks for a handler that blocks the reader goroutine.
-	patience = time.Millisecond
+	watchdogInterval = time.Millisecond
 	// A handler is considered blocked when blockedChecks consecutive checks find it still running. If the timer fires late,
 	// which suggests a busy machine, blockedChecksIfLate checks are needed.
-	still, stillLate = 2, 5
+	blockedChecks, blockedChecksIfLate = 2, 5
 	// busyChecks is how many consecutive checks must find handlers of one group running before that group's handlers get
 	// their own goroutines, so that they can use several CPUs.
-	manyLooks = 16
+	busyChecks = 16
 	// minOffloaded and maxOffloaded bound how many calls of a slow handler run in their own goroutines before the reader
 	// goroutine tries running the handler itself again.
-	leastAway = 1 << 10
-	mostAway  = 1 << 20
+	minOffloaded = 1 << 10
+	maxOffloaded = 1 << 20
 )
 
 // task is one run of application code: a procedure's handler, or the callback of Client.Go.
@@ -26,112 +26,114 @@ type task interface{ do() }
 // slowHandlerWatchdog detects handlers and callbacks that block the goroutine that reads the connection. They run on that
 // goroutine because most return at once, and starting a goroutine would cost more than running them. When a handler blocks,
 // another goroutine takes over reading, and the next handlers of its group get their own goroutines.
-type guard struct {
+type slowHandlerWatchdog struct {
 	// sequence is incremented before and after each handler on the reader goroutine, so it is odd while one runs.
-	turn    atomic.Uint64
-	kind    atomic.Pointer[kind]
-	watched atomic.Bool // true while the timer is running
-	timer   *time.Timer
-	seen    uint64 // the value of sequence at the last check
-	at      time.Time
-	same    int // consecutive checks that found the same handler call running
-	looks   int // consecutive checks that found a handler of the same group running
-	last    *kind
-	read    func() // takes over reading the connection
+	sequence        atomic.Uint64
+	group           atomic.Pointer[handlerGroup]
+	armed           atomic.Bool // true while the timer is running
+	timer           *time.Timer
+	lastSequence    uint64 // the value of sequence at the last check
+	lastCheck       time.Time
+	sameCallChecks  int // consecutive checks that found the same handler call running
+	sameGroupChecks int // consecutive checks that found a handler of the same group running
+	lastGroup       *handlerGroup
+	read            func() // takes over reading the connection
 	// flush makes the connection's writer send the messages that were left for the reader goroutine to write.
 	flush func()
 }
 
 // handlerGroup records whether related handlers have been slow and need their own goroutines. Each registration has one
 // group, and each session has one for the callbacks of Client.Go.
-type kind struct {
-	away atomic.Int64 // how many more handler calls get their own goroutine
+type handlerGroup struct {
+	remaining atomic.Int64 // how many more handler calls get their own goroutine
 	// lastOffloaded is the value that remaining last started from. It grows fourfold while the handlers stay slow.
-	slow atomic.Int64
+	lastOffloaded atomic.Int64
 }
 
 // shouldOffload reports whether the group's next handler call gets its own goroutine, and if so decrements k.remaining.
-func (k *kind) apart() bool { return k.away.Load() > 0 && k.away.Add(-1) >= 0 }
-
-func (k *kind) send() {
-	n := min(max(4*k.slow.Load(), leastAway), mostAway)
-	k.slow.Store(n)
-	k.away.Store(n)
+func (k *handlerGroup) shouldOffload() bool {
+	return k.remaining.Load() > 0 && k.remaining.Add(-1) >= 0
 }
 
-func newGuard(read, flush func()) *guard {
-	g := &guard{read: read, flush: flush}
-	g.timer = time.AfterFunc(time.Hour, g.look)
+func (k *handlerGroup) startOffloading() {
+	n := min(max(4*k.lastOffloaded.Load(), minOffloaded), maxOffloaded)
+	k.lastOffloaded.Store(n)
+	k.remaining.Store(n)
+}
+
+func newSlowHandlerWatchdog(read, flush func()) *slowHandlerWatchdog {
+	g := &slowHandlerWatchdog{read: read, flush: flush}
+	g.timer = time.AfterFunc(time.Hour, g.check)
 	g.timer.Stop()
 	return g
 }
 
 // busy reports whether a handler or callback is running on the reader goroutine.
-func (g *guard) busy() bool { return g.turn.Load()&1 == 1 }
+func (g *slowHandlerWatchdog) busy() bool { return g.sequence.Load()&1 == 1 }
 
 // run runs t on the calling goroutine, which must be the connection's reader. It returns false if t was so slow that another
 // goroutine has taken over reading.
-func (g *guard) run(k *kind, t task) bool {
-	if g.kind.Load() != k { // an atomic load is cheaper than a store
-		g.kind.Store(k)
+func (g *slowHandlerWatchdog) run(k *handlerGroup, t task) bool {
+	if g.group.Load() != k { // an atomic load is cheaper than a store
+		g.group.Store(k)
 	}
-	turn := g.turn.Add(1)
-	if !g.watched.Load() && g.watched.CompareAndSwap(false, true) {
-		g.at = time.Now()
-		g.timer.Reset(patience)
+	sequence := g.sequence.Add(1)
+	if !g.armed.Load() && g.armed.CompareAndSwap(false, true) {
+		g.lastCheck = time.Now()
+		g.timer.Reset(watchdogInterval)
 	}
 	t.do()
-	if !g.turn.CompareAndSwap(turn, turn+1) {
+	if !g.sequence.CompareAndSwap(sequence, sequence+1) {
 		return false
 	}
-	if k.slow.Load() != 0 {
-		k.slow.Store(0)
+	if k.lastOffloaded.Load() != 0 {
+		k.lastOffloaded.Store(0)
 	}
 	return true
 }
 
 // check runs on each tick of the timer, in its own goroutine. If a handler blocks the reader goroutine, check takes over
 // reading. It lets the timer stop when no handler has run since the last tick.
-func (g *guard) look() {
-	now, k := g.turn.Load(), g.kind.Load()
+func (g *slowHandlerWatchdog) check() {
+	now, k := g.sequence.Load(), g.group.Load()
 	running := now&1 == 1
 	if running {
 		g.flush()
 	}
-	if running && now == g.seen {
-		g.same++
+	if running && now == g.lastSequence {
+		g.sameCallChecks++
 	} else {
-		g.same = 0
+		g.sameCallChecks = 0
 	}
 	// A late tick means that the machine is busy, not that the handler is blocked.
-	last := g.at
-	g.at = time.Now()
-	late := g.at.Sub(last) > 3*patience
+	last := g.lastCheck
+	g.lastCheck = time.Now()
+	late := g.lastCheck.Sub(last) > 3*watchdogInterval
 	switch {
-	case (g.same >= stillLate || g.same >= still && !late) && g.turn.CompareAndSwap(now, now+1):
-		k.send()
-		g.seen, g.looks, g.same = 0, 0, 0
-		g.watched.Store(false)
+	case (g.sameCallChecks >= blockedChecksIfLate || g.sameCallChecks >= blockedChecks && !late) && g.sequence.CompareAndSwap(now, now+1):
+		k.startOffloading()
+		g.lastSequence, g.sameGroupChecks, g.sameCallChecks = 0, 0, 0
+		g.armed.Store(false)
 		g.read()
 		return
 	case late:
-	case running && k == g.last:
-		if g.looks++; g.looks >= manyLooks {
-			k.send()
-			g.looks = 0
+	case running && k == g.lastGroup:
+		if g.sameGroupChecks++; g.sameGroupChecks >= busyChecks {
+			k.startOffloading()
+			g.sameGroupChecks = 0
 		}
 	default:
-		g.looks = 0
+		g.sameGroupChecks = 0
 	}
-	idle := now == g.seen && !running
-	g.seen, g.last = now, k
+	idle := now == g.lastSequence && !running
+	g.lastSequence, g.lastGroup = now, k
 	if !idle {
-		g.timer.Reset(patience)
+		g.timer.Reset(watchdogInterval)
 		return
 	}
-	g.watched.Store(false)
+	g.armed.Store(false)
 	// A handler has just started, and may have seen armed still set, so restart the timer on its behalf.
-	if g.turn.Load() != now && g.watched.CompareAndSwap(false, true) {
-		g.timer.Reset(patience)
+	if g.sequence.Load() != now && g.armed.CompareAndSwap(false, true) {
+		g.timer.Reset(watchdogInterval)
 	}
 }

@@ -26,12 +26,12 @@ const (
 	// maxHold is the longest time for which resent calls wait for the setup of the new session.
 	maxHold = time.Second
 	// holdDivisor limits the wait for the new session's setup to 1/holdDivisor of the time until a call's deadline.
-	holdShare = 4
+	holdDivisor = 4
 )
 
 // repeatGate delays the calls that are resent after leaving a stopping router, until the new session has restored its
 // registrations and subscriptions and has run OnConnect.
-type hold struct {
+type repeatGate struct {
 	// uris and prefixes identify the procedures of the delayed calls. They do not change once listed is closed.
 	uris     map[string]bool
 	prefixes []string
@@ -45,21 +45,21 @@ type hold struct {
 
 // newRepeatGate returns the gate for the session that replaces old. It returns nil if old did not move to another router, or
 // if the new session needs no setup.
-func (c *Client) holdAfter(old *session) *hold {
+func (c *Client) newRepeatGate(old *session) *repeatGate {
 	old.mu.Lock()
 	moved := old.moved
 	old.mu.Unlock()
 	if !moved || c.cfg.OnConnect == nil && len(c.bindings()) == 0 {
 		return nil
 	}
-	h := &hold{uris: map[string]bool{}, listed: make(chan struct{})}
+	h := &repeatGate{uris: map[string]bool{}, listed: make(chan struct{})}
 	h.changed.L = &h.mu
-	time.AfterFunc(maxHold, h.end)
+	time.AfterFunc(maxHold, h.releaseAll)
 	return h
 }
 
 // setProcedures records the URIs and prefixes of the calls to resend, and closes h.listed. It must be called only once.
-func (h *hold) list(repeats []*repeat) {
+func (h *repeatGate) setProcedures(repeats []*repeat) {
 	for _, r := range repeats {
 		h.uris[r.uri] = true
 		if r.hasPrefix && !slices.Contains(h.prefixes, r.prefix) {
@@ -70,17 +70,17 @@ func (h *hold) list(repeats []*repeat) {
 }
 
 // covers reports whether uri may belong to the same procedure as one of the delayed calls.
-func (h *hold) covers(uri string) bool {
+func (h *repeatGate) covers(uri string) bool {
 	return h.uris[uri] || slices.ContainsFunc(h.prefixes, func(prefix string) bool { return strings.HasPrefix(uri, prefix) })
 }
 
 // mayBeUnrelated reports whether no delayed call has this uri, but one has the empty prefix, which matches every URI.
-func (h *hold) mayBeUnrelated(uri string) bool {
+func (h *repeatGate) mayBeUnrelated(uri string) bool {
 	return !h.uris[uri] && slices.Contains(h.prefixes, "")
 }
 
 // await blocks until the call with this request id in the old session may be resent.
-func (h *hold) await(request wamp.ID) {
+func (h *repeatGate) await(request wamp.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for h.released < request {
@@ -89,7 +89,7 @@ func (h *hold) await(request wamp.ID) {
 }
 
 // release allows all calls up to and including this request id to be resent.
-func (h *hold) release(request wamp.ID) {
+func (h *repeatGate) release(request wamp.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.released = max(h.released, request)
@@ -97,16 +97,16 @@ func (h *hold) release(request wamp.ID) {
 }
 
 // releaseAll allows all delayed calls to be resent.
-func (h *hold) end() { h.release(wamp.MaxID) }
+func (h *repeatGate) releaseAll() { h.release(wamp.MaxID) }
 
 // releaseBeforeDeadline starts a timer that calls h.release(request) after 1/holdDivisor of ctx's remaining time. It does
 // nothing if ctx has no deadline. stop cancels the timer.
-func (h *hold) limit(ctx context.Context, request wamp.ID) (stop func()) {
+func (h *repeatGate) releaseBeforeDeadline(ctx context.Context, request wamp.ID) (stop func()) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		return func() {}
 	}
-	timer := time.AfterFunc(time.Until(deadline)/holdShare, func() { h.release(request) })
+	timer := time.AfterFunc(time.Until(deadline)/holdDivisor, func() { h.release(request) })
 	return func() { timer.Stop() }
 }
 
@@ -116,7 +116,7 @@ func (c *Client) callOnConnect(s *session) { c.cfg.OnConnect(s.Session) }
 // inOnConnect reports whether the calling goroutine is inside Config.OnConnect while the previous session's calls are
 // waiting to be resent. It inspects the stack, because OnConnect receives no context that could mark its calls.
 func (c *Client) inOnConnect() bool {
-	s := c.live.Load()
+	s := c.current.Load()
 	if s == nil || !s.repeating.Load() || c.cfg.OnConnect == nil {
 		return false
 	}

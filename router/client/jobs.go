@@ -20,7 +20,7 @@ const (
 	maxJobBackoff   = 30 * time.Second
 	// longRunJobBackoff caps the restart delay of a job that ran for longer than maxJobBackoff before it failed. The delay
 	// is still long enough for routers to move the job to another worker of a pool.
-	movingJobBackoff = 2 * time.Second
+	longRunJobBackoff = 2 * time.Second
 	// stableJobRun is how long a job must have run for its earlier failures to be forgotten.
 	stableJobRun = 5 * time.Minute
 )
@@ -95,7 +95,7 @@ func (s *Service) runJobs(ctx context.Context, lease *Lease) {
 // run runs the job once, and sets when it is due again.
 func (j *job) run(ctx context.Context, lease *Lease) (failed bool) {
 	began := time.Now()
-	err := j.recovering(ctx, lease)
+	err := j.runRecovering(ctx, lease)
 	stopped := ctx.Err() != nil
 	if err == nil || stopped && errors.Is(err, context.Canceled) {
 		j.backoff = firstJobBackoff
@@ -108,7 +108,7 @@ func (j *job) run(ctx context.Context, lease *Lease) (failed bool) {
 	case ran > stableJobRun:
 		j.backoff = firstJobBackoff
 	case ran > maxJobBackoff:
-		j.backoff = min(j.backoff, movingJobBackoff)
+		j.backoff = min(j.backoff, longRunJobBackoff)
 	}
 	slog.Error("job failed", "job", j.name, "term", lease.Term, "retryIn", j.backoff, "error", err)
 	j.due = time.Now().Add(j.backoff)
@@ -116,8 +116,8 @@ func (j *job) run(ctx context.Context, lease *Lease) (failed bool) {
 	return true
 }
 
-// recovering calls the job's function, and returns a panic as an error.
-func (j *job) recovering(ctx context.Context, lease *Lease) (err error) {
+// runRecovering calls the job's function, and returns a panic as an error.
+func (j *job) runRecovering(ctx context.Context, lease *Lease) (err error) {
 	defer func() {
 		if value := recover(); value != nil {
 			err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())

@@ -40,7 +40,7 @@ func features(names ...string) map[string]any {
 func (c *Client) join(ctx context.Context, at int) (*session, error) {
 	s, err := c.open(ctx, at, 0)
 	if err == nil {
-		c.use(s)
+		c.setCurrent(s)
 	}
 	return s, err
 }
@@ -53,10 +53,10 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 		return nil, d.err
 	}
 	conn := d.conn
-	address := c.cfg.Addresses[d.at]
+	address := c.cfg.Addresses[d.addressIndex]
 	stop := context.AfterFunc(ctx, conn.Abort)
 	var signature string
-	welcome, err := c.greet(conn, predecessor, &signature)
+	welcome, err := c.handshake(conn, predecessor, &signature)
 	if !stop() {
 		err = ctx.Err()
 	}
@@ -66,16 +66,16 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 		return nil, fmt.Errorf("joining realm %s at %s: %w", c.cfg.Realm, redact.Address(address), err)
 	}
 	s := &session{
-		c: c, at: d.at, conn: conn, format: conn.Format(), ended: make(chan struct{}), restored: make(chan struct{}),
+		c: c, addressIndex: d.addressIndex, conn: conn, format: conn.Format(), ended: make(chan struct{}), restored: make(chan struct{}),
 		procedures: map[wamp.ID][]*Registration{}, topics: map[wamp.ID][]*Subscription{},
-		leaving: map[wamp.ID]*Registration{}, asked: map[target]*awaited{},
+		unregistering: map[wamp.ID]*Registration{}, pendingBinds: map[target]*pendingBind{},
 	}
 	s.Session = Session{ID: uint64(welcome.ID), Address: address, extra: welcomeExtra(welcome)}
-	s.AuthID, s.AuthRole, s.agent = text(welcome, "authid"), text(welcome, "authrole"), text(welcome, "agent")
+	s.AuthID, s.AuthRole, s.agent = stringDetail(welcome, "authid"), stringDetail(welcome, "authrole"), stringDetail(welcome, "agent")
 	s.abilities = abilities.Read(welcome.Dict)
-	s.handsOver = dealerHas(welcome.Dict, leaveFeature)
-	s.ctx, s.leave = context.WithCancel(c.ctx)
-	s.guard = newGuard(s.read, func() { s.conn.Flush(false) })
+	s.supportsLeave = dealerHas(welcome.Dict, leaveFeature)
+	s.ctx, s.cancelCtx = context.WithCancel(c.ctx)
+	s.watchdog = newSlowHandlerWatchdog(s.read, func() { s.conn.Flush(false) })
 	s.watchSilence(d)
 	c.mu.Lock()
 	if c.ctx.Err() != nil {
@@ -96,14 +96,14 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 	return s, nil
 }
 
-func text(m *wamp.Message, detail string) string {
+func stringDetail(m *wamp.Message, detail string) string {
 	s, _ := m.Dict.Str(detail)
 	return strings.Clone(s)
 }
 
 // handshake sends HELLO, answers a CHALLENGE, and returns WELCOME, which is valid until the next message is read. It stores
 // the signature that it sent in AUTHENTICATE in *signature.
-func (c *Client) greet(conn transport.Conn, predecessor uint64, signature *string) (*wamp.Message, error) {
+func (c *Client) handshake(conn transport.Conn, predecessor uint64, signature *string) (*wamp.Message, error) {
 	l := c.cfg.Login
 	if l == nil {
 		l = &Login{method: "anonymous"}
@@ -112,14 +112,14 @@ func (c *Client) greet(conn transport.Conn, predecessor uint64, signature *strin
 	if l.authID != "" {
 		details["authid"] = l.authID
 	}
-	var proof proof
+	var attempt loginAttempt
 	if l.begin != nil {
-		proof = l.begin()
+		attempt = l.begin()
 	}
 	authExtra := map[string]any{move.AbleKey: true}
 	maps.Copy(authExtra, c.cfg.AuthExtra)
 	setOption(authExtra, move.SucceedsKey, predecessor)
-	maps.Copy(authExtra, proof.extra)
+	maps.Copy(authExtra, attempt.extra)
 	if c.cfg.Instance != "" {
 		authExtra["instance"] = c.cfg.Instance
 	}
@@ -143,14 +143,14 @@ func (c *Client) greet(conn transport.Conn, predecessor uint64, signature *strin
 		}
 		switch m.Type {
 		case wamp.Welcome:
-			if proof.check != nil {
-				err = proof.check(m)
+			if attempt.check != nil {
+				err = attempt.check(m)
 			}
 			return m, err
 		case wamp.Abort:
-			return nil, proof.explainAbort(m, *signature)
+			return nil, attempt.explainAbort(m, *signature)
 		case wamp.Challenge:
-			if proof.answer == nil || !slices.Contains(l.methods(), m.Text) {
+			if attempt.answer == nil || !slices.Contains(l.methods(), m.Text) {
 				return nil, fmt.Errorf("the router asks for the log-in %q", m.Text)
 			}
 			extra, err := m.Dict.Decode()
@@ -159,13 +159,13 @@ func (c *Client) greet(conn transport.Conn, predecessor uint64, signature *strin
 			}
 			hello = wamp.Message{Type: wamp.Authenticate}
 			c.loginMu.Lock()
-			hello.Text, details, err = proof.answer(extra)
+			hello.Text, details, err = attempt.answer(extra)
 			c.loginMu.Unlock()
 			if err != nil {
 				return nil, fmt.Errorf("answering the router's challenge: %w", err)
 			}
 			*signature = hello.Text
-			proof.answer = nil
+			attempt.answer = nil
 		default:
 			return nil, errors.New("the router answered HELLO with " + m.Type.String())
 		}

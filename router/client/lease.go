@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	takeLease    = "wamp.service.lease"
-	releaseLease = "wamp.service.release"
+	leaseProcedure   = "wamp.service.lease"
+	releaseProcedure = "wamp.service.release"
 	// leaseRetry is the pause after a request for a lease has failed.
 	leaseRetry = 200 * time.Millisecond
 	// refusalRetry is the pause after a lease request is refused for a reason that lasts until the WampService, the
@@ -56,12 +56,12 @@ func (i *Invocation) Term() uint64 {
 // Config.OnError, or else with log/slog, and goes on trying.
 func (r *Registration) WhileActive(ctx context.Context, job func(ctx context.Context, lease *Lease)) error {
 	once := func(s *session) error { return r.leaseOnce(ctx, s, job) }
-	return r.c.repeatLease(ctx, r, once, func() time.Duration { return 0 })
+	return r.c.leaseLoop(ctx, r, once, func() time.Duration { return 0 })
 }
 
 // leaseLoop repeatedly calls the function once, which requests the lease and runs the job. It returns when ctx ends, the
 // client is closed, or r ends; r may be nil. Before each call it sleeps for the time that delay returns.
-func (c *Client) repeatLease(ctx context.Context, r *Registration, once func(*session) error, delay func() time.Duration) error {
+func (c *Client) leaseLoop(ctx context.Context, r *Registration, once func(*session) error, delay func() time.Duration) error {
 	reported := ""
 	for ctx.Err() == nil {
 		if wait := delay(); wait > 0 && !pause(ctx, wait) {
@@ -70,7 +70,7 @@ func (c *Client) repeatLease(ctx context.Context, r *Registration, once func(*se
 		if r != nil && r.hasEnded() {
 			return r.Err()
 		}
-		s, err := c.joined(ctx)
+		s, err := c.awaitSession(ctx)
 		if errors.Is(err, ErrClosed) {
 			return err
 		}
@@ -89,7 +89,7 @@ func (c *Client) repeatLease(ctx context.Context, r *Registration, once func(*se
 		refusal, _ := errors.AsType[*Error](err)
 		if refusal.URI != reported {
 			reported = refusal.URI
-			c.reportLease(err)
+			c.reportLeaseError(err)
 		}
 		pause(ctx, refusalRetry)
 	}
@@ -104,19 +104,19 @@ func isLastingRefusal(err error) bool {
 }
 
 func (r *Registration) hasEnded() bool {
-	_, _, ended := r.place()
+	_, _, ended := r.state()
 	return ended
 }
 
-func (c *Client) reportLease(err error) {
+func (c *Client) reportLeaseError(err error) {
 	if c.cfg.OnError == nil {
 		slog.Warn("background job cannot run", "error", err)
 	}
 	c.report(err)
 }
 
-// grant is the result of wamp.service.lease.
-type grant struct {
+// leaseGrant is the result of wamp.service.lease.
+type leaseGrant struct {
 	Held, Release bool
 	Term          uint64
 	Duration      int64 // milliseconds
@@ -131,7 +131,7 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 	// The job must not start before the service's other procedures are registered again.
 	case <-s.restored:
 	case <-s.ctx.Done():
-		return errGone
+		return errNotBegun
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -145,7 +145,7 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 	if first.Held || ctx.Err() != nil { // a canceled request may have been granted
 		releasing, cancel := context.WithTimeout(s.ctx, releaseTimeout)
 		defer cancel()
-		_, _ = s.callMeta(releasing, releaseLease, r.uri, r.leaseArguments())
+		_, _ = s.callMeta(releasing, releaseProcedure, r.uri, r.leaseArguments())
 	}
 	if err != nil {
 		return fmt.Errorf("no lease for %s: %w", r.uri, err)
@@ -155,7 +155,7 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 
 // runJob runs job and renews the lease until job returns. No renewal is sent after runJob has returned, because a renewal
 // after the release would acquire the lease again.
-func (r *Registration) runJob(ctx context.Context, s *session, first grant, job func(context.Context, *Lease)) {
+func (r *Registration) runJob(ctx context.Context, s *session, first leaseGrant, job func(context.Context, *Lease)) {
 	valid, lose := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(s.ctx, lose)()
 	expiry := time.AfterFunc(time.Until(first.until), lose)
@@ -186,17 +186,17 @@ func (r *Registration) runJob(ctx context.Context, s *session, first grant, job 
 
 // requestLease acquires or renews the lease. It is a long poll: the router answers when the lease's state changes, or after
 // a fifth of the lease's duration.
-func (r *Registration) requestLease(ctx context.Context, s *session) (grant, error) {
+func (r *Registration) requestLease(ctx context.Context, s *session) (leaseGrant, error) {
 	arguments := r.leaseArguments()
 	arguments["wait"] = true
 	sent := time.Now()
-	result, err := s.callMeta(ctx, takeLease, r.uri, arguments)
+	result, err := s.callMeta(ctx, leaseProcedure, r.uri, arguments)
 	if err != nil {
-		return grant{}, err
+		return leaseGrant{}, err
 	}
-	var answer grant
+	var answer leaseGrant
 	if err := result.Decode(&answer); err != nil {
-		return grant{}, err
+		return leaseGrant{}, err
 	}
 	answer.until = sent.Add(time.Duration(answer.Duration) * time.Millisecond * 9 / 10)
 	return answer, nil
@@ -220,7 +220,7 @@ func (r *Registration) leaseArguments() Kwargs {
 
 // callMeta calls a meta procedure with a registration's uri as its argument. It does not retry in the next session.
 func (s *session) callMeta(ctx context.Context, procedure, uri string, kwargs Kwargs) (*Result, error) {
-	answer, err := s.ask(ctx, order{what: wamp.Call, uri: procedure}, &content{args: []any{uri}, kwargs: kwargs}, nil)
+	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: procedure}, &content{args: []any{uri}, kwargs: kwargs}, nil)
 	if err != nil {
 		return nil, err
 	}

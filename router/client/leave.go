@@ -28,8 +28,8 @@ func dealerHas(details wamp.Dict, feature string) bool {
 // meanwhile, so that a long call does not hold up short calls. Errors are ignored, because the routers also replace the
 // instance when it unregisters.
 func (c *Client) handOver(ctx context.Context) {
-	s := c.live.Load()
-	if s == nil || !s.handsOver {
+	s := c.current.Load()
+	if s == nil || !s.supportsLeave {
 		return
 	}
 	s.mu.Lock()
@@ -38,7 +38,7 @@ func (c *Client) handOver(ctx context.Context) {
 	if !registered {
 		return
 	}
-	answer, err := s.ask(ctx, order{what: wamp.Call, uri: leaveProcedure}, &content{}, nil)
+	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: leaveProcedure}, &content{}, nil)
 	if err == nil {
 		answer.free()
 	}

@@ -19,8 +19,8 @@ type invocationKey struct{}
 // localHandler decides whether a call bypasses the routers, because a handler of this stopping service calls one of the
 // service's own procedures. If so, it returns that procedure's handler and the calling invocation. Otherwise the handler is
 // nil.
-func (s *Service) localHandler(ctx context.Context, procedure string, what *content) (Handler, *Invocation) {
-	if !s.unregistered.Load() || what.progress != nil || what.instance != "" || addresses(procedure, what.options) {
+func (s *Service) localHandler(ctx context.Context, procedure string, body *content) (Handler, *Invocation) {
+	if !s.unregistered.Load() || body.progress != nil || body.instance != "" || usesAddressing(procedure, body.options) {
 		return nil, nil
 	}
 	outer, _ := ctx.Value(invocationKey{}).(*Invocation)
@@ -32,23 +32,23 @@ func (s *Service) localHandler(ctx context.Context, procedure string, what *cont
 
 // callLocally calls handler directly, on behalf of the invocation outer. Arguments, result and error are converted as if
 // they had passed through a router.
-func callLocally(ctx context.Context, handler Handler, outer *Invocation, procedure string, what *content) (_ *Result, err error) {
+func callLocally(ctx context.Context, handler Handler, outer *Invocation, procedure string, body *content) (_ *Result, err error) {
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ctx.Err())
 	}
 	format := outer.s.format
-	payload, _, err := what.payload(format, nil)
+	payload, _, err := body.payload(format, nil)
 	if err != nil {
 		return nil, err
 	}
-	if what.call.Timeout > 0 {
+	if body.call.Timeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, what.call.Timeout)
+		ctx, cancel = context.WithTimeout(ctx, body.call.Timeout)
 		defer cancel()
 	}
 	details := withTrace(ctx, Options{})
 	setOption(details, "_term", outer.Term())
-	details["transaction_hash"] = what.transactionHash()
+	details["transaction_hash"] = body.transactionHash()
 	call := &Invocation{Procedure: procedure, s: outer.s}
 	call.fill(&wamp.Message{Dict: wamp.MustDict(format, details), Payload: payload})
 
@@ -62,7 +62,7 @@ func callLocally(ctx context.Context, handler Handler, outer *Invocation, proced
 	if err != nil {
 		return nil, localError(ctx, format, err)
 	}
-	answer, err := results(value)
+	answer, err := splitResults(value)
 	if err != nil {
 		return nil, localError(ctx, format, err)
 	}

@@ -21,7 +21,7 @@ import (
 type Login struct {
 	method, authID string
 	// begin starts a log-in attempt. It is nil for methods without a CHALLENGE.
-	begin func() proof
+	begin func() loginAttempt
 	// freshTicket returns the ticket with which to renew an open session's token. It is nil unless the ticket can change.
 	freshTicket func() (string, error)
 }
@@ -42,7 +42,7 @@ func (l *Login) methods() []string {
 }
 
 // loginAttempt holds the steps of one log-in: the authextra for HELLO, the answer to CHALLENGE, and the check of WELCOME.
-type proof struct {
+type loginAttempt struct {
 	extra  map[string]any // HELLO.Details.authextra
 	answer func(challenge map[string]any) (signature string, extra map[string]any, err error)
 	check  func(welcome *wamp.Message) error
@@ -53,7 +53,7 @@ type proof struct {
 // explainAbort returns the error for an ABORT during the log-in. signature is the one sent in AUTHENTICATE, or "" if none
 // was sent. If a denied secret begins or ends with white space, the error says so. The client cannot trim the secret,
 // because a password may really end in a space.
-func (p *proof) explainAbort(abort *wamp.Message, signature string) error {
+func (p *loginAttempt) explainAbort(abort *wamp.Message, signature string) error {
 	err := newError(abort)
 	padded := p.padded || isPadded(signature) // with the ticket method, the signature is the secret itself
 	if padded && errors.Is(err, ErrAuthenticationDenied) {
@@ -75,8 +75,8 @@ func Ticket(authID, ticket string) *Login {
 // ticket. If the token expires, the client also polls ticket once half of the token's lifetime has passed, and presents a
 // new token without reconnecting. One Client or Service never calls ticket concurrently.
 func TicketFunc(authID string, ticket func() (string, error)) *Login {
-	return &Login{method: "ticket", authID: authID, freshTicket: ticket, begin: func() proof {
-		return proof{answer: func(map[string]any) (string, map[string]any, error) {
+	return &Login{method: "ticket", authID: authID, freshTicket: ticket, begin: func() loginAttempt {
+		return loginAttempt{answer: func(map[string]any) (string, map[string]any, error) {
 			text, err := ticket()
 			return text, nil, err
 		}}
@@ -104,7 +104,7 @@ func LoginFunc(read func() (*Login, error)) (*Login, error) {
 	if first == nil || first.begin == nil { // this method has no secret to read again
 		return first, nil
 	}
-	return &Login{method: first.method, authID: first.authID, freshTicket: first.freshTicket, begin: func() proof {
+	return &Login{method: first.method, authID: first.authID, freshTicket: first.freshTicket, begin: func() loginAttempt {
 		current, err := read()
 		if err == nil && (current == nil || current.method != first.method) {
 			err = fmt.Errorf("the function of LoginFunc no longer returns the method %s", first.method)
@@ -121,12 +121,12 @@ func LoginFunc(read func() (*Login, error)) (*Login, error) {
 
 // CRA logs in with a shared secret by WAMP-CRA. If the router stores a salted key, pass the original password as secret.
 func CRA(authID, secret string) *Login {
-	return &Login{method: "wampcra", authID: authID, begin: func() proof {
-		return proof{padded: isPadded(secret), answer: func(extra map[string]any) (string, map[string]any, error) {
+	return &Login{method: "wampcra", authID: authID, begin: func() loginAttempt {
+		return loginAttempt{padded: isPadded(secret), answer: func(extra map[string]any) (string, map[string]any, error) {
 			key := secret
 			if salt, ok := extra["salt"].(string); ok && salt != "" {
-				iterations, length := number(extra["iterations"], 1000), number(extra["keylen"], 32)
-				if err := sane(iterations, length, 0); err != nil {
+				iterations, length := intOrDefault(extra["iterations"], 1000), intOrDefault(extra["keylen"], 32)
+				if err := checkKDFCost(iterations, length, 0); err != nil {
 					return "", nil, err
 				}
 				var err error
@@ -144,10 +144,10 @@ func CRA(authID, secret string) *Login {
 // the router holds the keys derived from the password. SCRAM works too for a principal whose keys were derived for
 // Autobahn|Python.
 func SCRAM(authID, secret string) *Login {
-	return &Login{method: scramMethod, authID: authID, begin: func() proof {
+	return &Login{method: scramMethod, authID: authID, begin: func() loginAttempt {
 		nonce := rand.Text()
 		nonce = base64.StdEncoding.EncodeToString([]byte(nonce))
-		p := proof{padded: isPadded(secret), extra: map[string]any{"nonce": nonce, "channel_binding": nil}}
+		p := loginAttempt{padded: isPadded(secret), extra: map[string]any{"nonce": nonce, "channel_binding": nil}}
 		verifier := ""
 		p.answer = func(extra map[string]any) (answer string, _ map[string]any, err error) {
 			answer, verifier, err = scram(authID, secret, nonce, extra)
@@ -171,8 +171,8 @@ func SCRAM(authID, secret string) *Login {
 
 // scram returns the client proof, and the server signature that the router must send in WELCOME (RFC 5802, section 3).
 func scram(authID, secret, nonce string, extra map[string]any) (answer, verifier string, err error) {
-	both, _ := extra["nonce"].(string)
-	if !strings.HasPrefix(both, nonce) || len(both) == len(nonce) {
+	combinedNonce, _ := extra["nonce"].(string)
+	if !strings.HasPrefix(combinedNonce, nonce) || len(combinedNonce) == len(nonce) {
 		return "", "", errors.New("the challenge is not for this log-in")
 	}
 	salt, _ := extra["salt"].(string)
@@ -181,8 +181,8 @@ func scram(authID, secret, nonce string, extra map[string]any) (answer, verifier
 		return "", "", fmt.Errorf("the salt: %w", err)
 	}
 	kdf, _ := extra["kdf"].(string)
-	iterations, memory := number(extra["iterations"], 0), number(extra["memory"], 0)
-	if err := sane(iterations, 1, memory); err != nil {
+	iterations, memory := intOrDefault(extra["iterations"], 0), intOrDefault(extra["memory"], 0)
+	if err := checkKDFCost(iterations, 1, memory); err != nil {
 		return "", "", err
 	}
 	salted, err := password.Salted(secret, kdf, raw, uint32(iterations), uint32(memory))
@@ -195,7 +195,7 @@ func scram(authID, secret, nonce string, extra map[string]any) (answer, verifier
 		name = authID
 		binding = ""
 	}
-	message := "n=" + name + ",r=" + nonce + ",r=" + both + ",s=" + salt + ",i=" + strconv.Itoa(iterations) + ",c=" + binding + ",r=" + both
+	message := "n=" + name + ",r=" + nonce + ",r=" + combinedNonce + ",s=" + salt + ",i=" + strconv.Itoa(iterations) + ",c=" + binding + ",r=" + combinedNonce
 	key := mac(salted, "Client Key")
 	stored := sha256.Sum256(key)
 	subtle.XORBytes(key, key, mac(stored[:], message))
@@ -204,8 +204,8 @@ func scram(authID, secret, nonce string, extra map[string]any) (answer, verifier
 
 // Cryptosign logs in with an Ed25519 key. If authID is empty, the router identifies the client by its public key.
 func Cryptosign(authID string, key ed25519.PrivateKey) *Login {
-	return &Login{method: "cryptosign", authID: authID, begin: func() proof {
-		return proof{
+	return &Login{method: "cryptosign", authID: authID, begin: func() loginAttempt {
+		return loginAttempt{
 			extra: map[string]any{"pubkey": hex.EncodeToString(key.Public().(ed25519.PublicKey)), "channel_binding": nil},
 			answer: func(extra map[string]any) (string, map[string]any, error) {
 				text, _ := extra["challenge"].(string)
@@ -229,7 +229,7 @@ func mac(key []byte, message string) []byte {
 	return h.Sum(nil)
 }
 
-func number(v any, absent int) int {
+func intOrDefault(v any, absent int) int {
 	switch v := v.(type) {
 	case int64:
 		return int(v)
@@ -241,7 +241,7 @@ func number(v any, absent int) int {
 
 // checkKDFCost returns an error if the key derivation parameters of a CHALLENGE are invalid, or would cost the client
 // excessive time or memory. memory is in KiB.
-func sane(iterations, length, memory int) error {
+func checkKDFCost(iterations, length, memory int) error {
 	if iterations < 1 || iterations > 10_000_000 || length < 1 || length > 1024 || memory < 0 || memory > 1<<20 {
 		return fmt.Errorf("deriving the key with %d iterations, %d bytes and %d KiB of memory is refused", iterations, length, memory)
 	}

@@ -202,7 +202,7 @@ func decode(v wamp.Value, into any) error {
 			return nil
 		}
 	}
-	text, err := json.Marshal(whole(value))
+	text, err := json.Marshal(wholeFloatToInt(value))
 	if err != nil {
 		return err
 	}
@@ -211,7 +211,7 @@ func decode(v wamp.Value, into any) error {
 
 // wholeFloatToInt converts a float64 without a fraction to an int64, because some languages have only floating-point
 // numbers. It returns other values unchanged.
-func whole(v any) any {
+func wholeFloatToInt(v any) any {
 	if f, ok := v.(float64); ok && f == math.Trunc(f) && math.Abs(f) < 1<<53 {
 		return int64(f)
 	}
@@ -221,14 +221,14 @@ func whole(v any) any {
 // content holds the arguments and options of an outgoing message, as splitArgs has separated them, and the state for
 // resending a call.
 type content struct {
-	args     []any
-	kwargs   Kwargs
-	options  Options
-	progress Progress
-	passed   *Message
-	call     *CallOptions
-	publish  *PublishOptions
-	instance Instance
+	args      []any
+	kwargs    Kwargs
+	options   Options
+	progress  Progress
+	forwarded *Message
+	call      *CallOptions
+	publish   *PublishOptions
+	instance  Instance
 	// encoded, if not nil, is an already encoded payload that replaces args and kwargs.
 	encoded *wamp.Payload
 	policy  repeatPolicy
@@ -237,16 +237,16 @@ type content struct {
 	repeat *repeat
 	// fromOnConnect is true if Config.OnConnect made the call with Go or CallAll. Another goroutine sends such a call, so
 	// inOnConnect could not detect its origin.
-	ofOnConnect bool
+	fromOnConnect bool
 }
 
 // splitCallArgs is like splitArgs for a call: it also accepts an Instance, and refuses PublishOptions.
-func sortedForCall(args []any) (content, error) {
+func splitCallArgs(args []any) (content, error) {
 	args, instance, err := takeInstance(args)
 	if err != nil {
 		return content{}, err
 	}
-	c, err := sorted(args)
+	c, err := splitArgs(args)
 	c.policy = repeatInMove
 	c.instance = instance
 	if c.publish != nil {
@@ -260,7 +260,7 @@ func sortedForCall(args []any) (content, error) {
 
 // splitArgs separates a variadic argument list into positional arguments, keyword arguments and options. It converts values
 // of types that package wamp cannot encode.
-func sorted(args []any) (c content, err error) {
+func splitArgs(args []any) (c content, err error) {
 	special, foreign := 0, 0
 	for _, a := range args {
 		switch a.(type) {
@@ -269,7 +269,7 @@ func sorted(args []any) (c content, err error) {
 		case *CallOptions, *PublishOptions, RegisterOptions, SubscribeOptions, Instance, *Instance:
 			return c, errMisplacedOptions
 		default:
-			if !plain(a, 0) {
+			if !isEncodable(a, 0) {
 				foreign++
 			}
 		}
@@ -294,26 +294,26 @@ func sorted(args []any) (c content, err error) {
 		case Progress:
 			c.progress = a
 		case *Message:
-			c.passed = a
+			c.forwarded = a
 		case *Result:
-			c.passed = &a.Message
+			c.forwarded = &a.Message
 		case *Event:
-			c.passed = &a.Message
+			c.forwarded = &a.Message
 		case *Invocation:
-			c.passed = &a.Message
+			c.forwarded = &a.Message
 		default:
-			if a, err = native(a, 0); err != nil {
+			if a, err = toEncodable(a, 0); err != nil {
 				return c, err
 			}
 			c.args = append(c.args, a)
 		}
 	}
 	for name, a := range c.kwargs {
-		if c.kwargs[name], err = native(a, 0); err != nil {
+		if c.kwargs[name], err = toEncodable(a, 0); err != nil {
 			return c, fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	if c.passed != nil && (c.args != nil || c.kwargs != nil) {
+	if c.forwarded != nil && (c.args != nil || c.kwargs != nil) {
 		return c, errors.New("a message that is passed on has all arguments: there can be no others beside it")
 	}
 	return c, nil
@@ -322,11 +322,11 @@ func sorted(args []any) (c content, err error) {
 // payload encodes the arguments in format f, reusing buf for the positional arguments. It also returns the buffer, which may
 // have grown.
 func (c *content) payload(f wamp.Format, buf []byte) (p wamp.Payload, _ []byte, err error) {
-	if c.passed != nil {
-		if c.passed.isEncrypted() && c.options["enc_algo"] == nil { // the router would end the session on receiving such a message
+	if c.forwarded != nil {
+		if c.forwarded.isEncrypted() && c.options["enc_algo"] == nil { // the router would end the session on receiving such a message
 			return p, buf, errors.New("an encrypted payload cannot be passed on without the option enc_algo")
 		}
-		p, err = c.passed.payload.In(f)
+		p, err = c.forwarded.payload.In(f)
 		return p, buf, err
 	}
 	if c.encoded != nil {

@@ -46,7 +46,7 @@ func (h hooks) call(ctx context.Context, call *Invocation, handler Handler) (any
 		return handler(ctx, call)
 	}
 	incoming := &Incoming{Message: &call.Message, URI: call.Procedure, Sender: call.Caller()}
-	return h.around(ctx, incoming, func(ctx context.Context) (any, error) { return handler(ctx, call) })
+	return h.runChain(ctx, incoming, func(ctx context.Context) (any, error) { return handler(ctx, call) })
 }
 
 // event runs the handler of a subscription inside the hooks. It logs and returns their error.
@@ -56,7 +56,7 @@ func (h hooks) event(e *Event, handler func(*Event)) error {
 		return nil
 	}
 	incoming := &Incoming{Message: &e.Message, URI: e.Topic, IsEvent: true, Sender: e.Publisher()}
-	_, err := h.around(e.Context(), incoming, func(ctx context.Context) (any, error) {
+	_, err := h.runChain(e.Context(), incoming, func(ctx context.Context) (any, error) {
 		own := *e // do not modify e, which may still be copied for other subscriptions
 		own.ctx = ctx
 		handler(&own)
@@ -68,7 +68,7 @@ func (h hooks) event(e *Event, handler func(*Event)) error {
 	return err
 }
 
-func (h hooks) around(ctx context.Context, incoming *Incoming, handle func(context.Context) (any, error)) (any, error) {
+func (h hooks) runChain(ctx context.Context, incoming *Incoming, handle func(context.Context) (any, error)) (any, error) {
 	if len(h) == 0 {
 		return handle(ctx)
 	}
@@ -78,7 +78,7 @@ func (h hooks) around(ctx context.Context, incoming *Incoming, handle func(conte
 	}
 	var latest atomic.Pointer[outcome] // a hook may call next again, or in another goroutine
 	err := h[0](ctx, incoming, func(ctx context.Context) error {
-		result, err := h[1:].around(ctx, incoming, handle)
+		result, err := h[1:].runChain(ctx, incoming, handle)
 		latest.Store(&outcome{result, err})
 		return err
 	})

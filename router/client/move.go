@@ -15,7 +15,7 @@ import (
 const maxSuccessorBackoff = time.Second
 
 // isStopNotice reports whether m is the EVENT by which a stopping router asks the client to move to another router.
-func isNotice(m *wamp.Message) bool {
+func isStopNotice(m *wamp.Message) bool {
 	if m.ID != move.NoticeSubscription {
 		return false
 	}
@@ -28,7 +28,7 @@ func isNotice(m *wamp.Message) bool {
 func (s *session) beginMove() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.successor != nil || s.left {
+	if s.successor != nil || s.closing {
 		return
 	}
 	successor := make(chan *session, 1)
@@ -66,8 +66,8 @@ func (s *session) awaitSuccessor() *session {
 // Failures are not reported, since the client is still connected.
 func (s *session) openSuccessor() *session {
 	c := s.c
-	at := s.at
-	for backoff := leastBackoff; ; backoff = min(2*backoff, maxSuccessorBackoff) {
+	at := s.addressIndex
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxSuccessorBackoff) {
 		for range c.cfg.Addresses {
 			at = (at + 1) % len(c.cfg.Addresses)
 			if next, err := c.open(s.ctx, at, s.ID); err == nil {
@@ -86,11 +86,11 @@ func (s *session) openSuccessor() *session {
 // moveOut calls prepare_move and move at the stopping router, after which s only finishes its open calls. If the router
 // refuses either step, the client keeps using s until s ends.
 func (s *session) moveOut() {
-	if s.takeStep(move.PrepareProcedure) != nil {
+	if s.callMoveStep(move.PrepareProcedure) != nil {
 		return
 	}
 	s.setMoved(true)
-	if s.takeStep(move.Procedure) != nil {
+	if s.callMoveStep(move.Procedure) != nil {
 		s.setMoved(false)
 		return
 	}
@@ -98,25 +98,25 @@ func (s *session) moveOut() {
 	clear(s.procedures)
 	clear(s.topics)
 	s.mu.Unlock()
-	s.leave()
+	s.cancelCtx()
 }
 
 // setMoved(true) makes new requests wait for the next session. setMoved(false) makes s current again, unless it is closing.
 func (s *session) setMoved(moved bool) {
 	if moved {
-		s.c.lose(s)
+		s.c.clearCurrent(s)
 	}
 	s.mu.Lock()
 	s.moved = moved
-	stays := !moved && !s.left
+	stays := !moved && !s.closing
 	s.mu.Unlock()
 	if stays {
-		s.c.use(s)
+		s.c.setCurrent(s)
 	}
 }
 
-func (s *session) takeStep(procedure string) error {
-	answer, err := s.ask(s.ctx, order{what: wamp.Call, uri: procedure}, &content{}, nil)
+func (s *session) callMoveStep(procedure string) error {
+	answer, err := s.roundTrip(s.ctx, requestHead{msgType: wamp.Call, uri: procedure}, &content{}, nil)
 	if err == nil {
 		answer.free()
 	}

@@ -9,35 +9,35 @@ import (
 // Publish publishes an event. With [PublishOptions].Acknowledge it waits until the router has accepted the event. Otherwise
 // the event is silently lost if the router refuses it, or if it is in transit when the connection ends.
 func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err error) {
-	what, err := sorted(args)
+	body, err := splitArgs(args)
 	if err != nil {
 		return err
 	}
-	if what.call != nil {
+	if body.call != nil {
 		return errMisplacedOptions
 	}
-	warnOfDroppedAudience(topic, args, what.options)
-	if what.publish != nil {
-		what.options = merged(what.publish.options(), what.options)
+	warnOfDroppedAudience(topic, args, body.options)
+	if body.publish != nil {
+		body.options = merged(body.publish.options(), body.options)
 	}
 	if c.cfg.Tracer != nil {
-		end := c.startSending(ctx, Operation{URI: topic, IsEvent: true}, &what)
+		end := c.startSending(ctx, Operation{URI: topic, IsEvent: true}, &body)
 		defer func() { end(err) }()
 	}
-	o := order{what: wamp.Publish, uri: topic}
-	if acknowledged, _ := what.options["acknowledge"].(bool); acknowledged {
-		w, err := c.ask(ctx, o, &what, nil)
+	o := requestHead{msgType: wamp.Publish, uri: topic}
+	if acknowledged, _ := body.options["acknowledge"].(bool); acknowledged {
+		w, err := c.roundTrip(ctx, o, &body, nil)
 		if err == nil {
 			w.free()
 		}
 		return err
 	}
 	for {
-		s, err := c.sessionFor(ctx, ctx, o, &what)
+		s, err := c.sessionFor(ctx, ctx, o, &body)
 		if err != nil {
 			return err
 		}
-		if _, err := s.ship(ctx, o, &what, nil); err != errGone { //nolint:errorlint // it is never wrapped
+		if _, err := s.encodeAndSend(ctx, o, &body, nil); err != errNotBegun { //nolint:errorlint // it is never wrapped
 			return err
 		}
 	}

@@ -32,21 +32,21 @@ type Entry struct {
 // error ends the iteration: the router has refused or revoked the subscription, or the configuration is invalid.
 func (s *Service) Events(ctx context.Context, topic, position string, options ...SubscribeOptions) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		r := &reading{service: s, topic: topic, position: position, yield: yield}
+		r := &eventReader{service: s, topic: topic, position: position, yield: yield}
 		for _, o := range options {
 			r.options = merged(r.options, o.Options())
 		}
-		for again := s.invalid == nil; again; {
+		for again := s.configErr == nil; again; {
 			again = r.read(ctx)
 		}
-		if s.invalid != nil {
-			yield(Entry{}, s.invalid)
+		if s.configErr != nil {
+			yield(Entry{}, s.configErr)
 		}
 	}
 }
 
 // eventReader is the state of one range loop over Service.Events. Only that loop's goroutine modifies it.
-type reading struct {
+type eventReader struct {
 	service *Service
 	topic   string
 	options Options
@@ -59,7 +59,7 @@ type reading struct {
 
 // read connects a new client, subscribes at r.position, and yields the entries. It returns true if the loop has fallen so
 // far behind that it has to subscribe again.
-func (r *reading) read(parent context.Context) (again bool) {
+func (r *eventReader) read(parent context.Context) (again bool) {
 	ctx, cancel := context.WithCancel(parent)
 	defer cancel()
 	cfg := r.service.client.cfg
@@ -84,15 +84,15 @@ func (r *reading) read(parent context.Context) (again bool) {
 		}
 	}
 	defer close(processed)
-	f := &following{onGap: func() { offer(nil) }, position: r.position, overflow: new(Event), onLoss: func() { r.noteGap(true) }}
+	f := &followState{onGap: func() { offer(nil) }, position: r.position, overflow: new(Event), onLoss: func() { r.noteGap(true) }}
 	sub := &Subscription{handler: offer, following: f}
 	sub.resumeOptions = sub.withPosition
 	if _, err := c.subscribe(ctx, sub, r.topic, []Options{r.options}); err != nil {
 		r.fail(ctx, err)
 		return false
 	}
-	r.service.readings.Store(sub, nil)
-	defer r.service.readings.Delete(sub)
+	r.service.eventReaders.Store(sub, nil)
+	defer r.service.eventReaders.Delete(sub)
 	progress := &r.service.client.progress
 	defer progress.end(sub)
 	for {
@@ -105,9 +105,9 @@ func (r *reading) read(parent context.Context) (again bool) {
 			return false
 		case e := <-arrived:
 			if e == f.overflow {
-				return r.position != "" || r.take(ctx, nil)
+				return r.position != "" || r.yieldEntry(ctx, nil)
 			}
-			if !r.take(ctx, e) {
+			if !r.yieldEntry(ctx, e) {
 				return false
 			}
 			processed <- struct{}{}
@@ -117,7 +117,7 @@ func (r *reading) read(parent context.Context) (again bool) {
 
 // yieldEntry yields the Entry for e, which is an event, a history notice, or nil for a gap. It reports whether the loop
 // continues.
-func (r *reading) take(ctx context.Context, e *Event) bool {
+func (r *eventReader) yieldEntry(ctx context.Context, e *Event) bool {
 	if ctx.Err() != nil {
 		return false
 	}
@@ -128,7 +128,7 @@ func (r *reading) take(ctx context.Context, e *Event) bool {
 		return r.yield(Entry{Gap: true, Position: r.position}, nil)
 	}
 	position, hasHistory := e.details.Str(cursor.Key)
-	if first && !hasHistory && !r.take(ctx, nil) {
+	if first && !hasHistory && !r.yieldEntry(ctx, nil) {
 		return false
 	}
 	previous := r.position
@@ -144,11 +144,11 @@ func (r *reading) take(ctx context.Context, e *Event) bool {
 	return r.yield(Entry{Event: e, Position: r.position}, nil)
 }
 
-func (r *reading) noteGap(lost bool) {
+func (r *eventReader) noteGap(lost bool) {
 	r.service.client.progress.noteGap(newReadTopic(r.topic, r.options), lost)
 }
 
-func (r *reading) fail(ctx context.Context, err error) {
+func (r *eventReader) fail(ctx context.Context, err error) {
 	if ctx.Err() == nil {
 		r.yield(Entry{}, fmt.Errorf("reading %s: %w", r.topic, err))
 	}

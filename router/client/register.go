@@ -25,12 +25,12 @@ type Invocation struct {
 	// Procedure is the URI that was called.
 	Procedure string
 
-	s     *session
-	id    wamp.ID
-	of    *Registration
-	ctx   callContext
-	value any
-	err   error
+	s            *session
+	id           wamp.ID
+	registration *Registration
+	ctx          callContext
+	value        any
+	err          error
 }
 
 // Decode is [Message.Decode]. If the handler returns its error, the caller gets wamp.error.invalid_argument.
@@ -68,19 +68,19 @@ func (i *Invocation) Progress(ctx context.Context, args ...any) error {
 	if i.ctx.Err() != nil {
 		return i.ctx.Err()
 	}
-	what, err := sorted(args)
+	body, err := splitArgs(args)
 	if err != nil {
 		return err
 	}
-	what.options = Options{"progress": true}
-	return i.s.yield(i.id, &what, false)
+	body.options = Options{"progress": true}
+	return i.s.yield(i.id, &body, false)
 }
 
 // Registration is a procedure that this client has registered. The client registers it again after each reconnect.
 type Registration struct {
 	binding
 	handler Handler
-	kind    kind
+	group   handlerGroup
 	// number grows with each call of Register. It identifies the newest registration of a procedure, even though a new
 	// session restores registrations in any order.
 	number uint64
@@ -92,9 +92,9 @@ type Registration struct {
 func (c *Client) Register(ctx context.Context, procedure string, handler Handler, options ...Options) (*Registration, error) {
 	r := &Registration{handler: handler, number: c.registrations.Add(1)}
 	r.init(c, wamp.Register, procedure, options)
-	r.bound = r.addTo
+	r.bind = r.addTo
 	r.unbind = r.removeFrom
-	if err := c.keep(ctx, &r.binding); err != nil {
+	if err := c.addBinding(ctx, &r.binding); err != nil {
 		return nil, err
 	}
 	return r, nil
@@ -107,36 +107,36 @@ func (r *Registration) Unregister(ctx context.Context) error { return r.release(
 func (r *Registration) addTo(s *session, id wamp.ID) {
 	s.procedures[id] = append(s.procedures[id], r)
 	slices.SortFunc(s.procedures[id], func(a, b *Registration) int { return cmp.Compare(a.number, b.number) })
-	delete(s.leaving, id)
+	delete(s.unregistering, id)
 }
 
 func (r *Registration) removeFrom(s *session, id wamp.ID) {
 	s.procedures[id] = slices.DeleteFunc(s.procedures[id], func(other *Registration) bool { return other == r })
 	if len(s.procedures[id]) == 0 {
 		delete(s.procedures, id)
-		s.leaving[id] = r
+		s.unregistering[id] = r
 	}
 }
 
 // registrationFor returns the Registration that handles the invocations for a registration id, or nil. s.mu must be held.
-func (s *session) answering(id wamp.ID) *Registration {
+func (s *session) registrationFor(id wamp.ID) *Registration {
 	if all := s.procedures[id]; len(all) > 0 {
 		return all[len(all)-1]
 	}
-	return s.leaving[id]
+	return s.unregistering[id]
 }
 
 // handleInvocation runs the handler for an INVOCATION and sends its answer. The handler runs on the reader goroutine unless
 // it has recently been slow. The result is false if another goroutine has taken over reading.
-func (s *session) invoked(m *wamp.Message) bool {
+func (s *session) handleInvocation(m *wamp.Message) bool {
 	s.mu.Lock()
-	r := s.answering(m.ID)
+	r := s.registrationFor(m.ID)
 	if r == nil {
 		s.mu.Unlock()
 		s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: wamp.ErrNoSuchProcedure})
 		return true
 	}
-	i := &Invocation{Procedure: r.uri, s: s, id: m.Request, of: r}
+	i := &Invocation{Procedure: r.uri, s: s, id: m.Request, registration: r}
 	i.fill(m)
 	i.ctx.call = &i.Message
 	s.serving.put(i.id, i)
@@ -146,11 +146,11 @@ func (s *session) invoked(m *wamp.Message) bool {
 			i.Procedure = called
 		}
 	}
-	if r.kind.apart() {
+	if r.group.shouldOffload() {
 		go i.serve()
 		return true
 	}
-	reads := s.guard.run(&r.kind, i)
+	reads := s.watchdog.run(&r.group, i)
 	if reads && s.conn.Full() { // the reader must not block on a full send queue
 		go i.answer(false)
 		return true
@@ -163,7 +163,7 @@ func (i *Invocation) do() {
 	var ctx context.Context = &i.ctx
 	if tracer := i.s.c.cfg.Tracer; tracer != nil {
 		var end func(error)
-		ctx, end = tracer.StartHandling(ctx, Operation{URI: i.Procedure, Declared: i.of.uri, Address: i.s.Address}, i.traceContext())
+		ctx, end = tracer.StartHandling(ctx, Operation{URI: i.Procedure, Declared: i.registration.uri, Address: i.s.Address}, i.traceContext())
 		defer func() { end(i.err) }()
 	}
 	defer func() {
@@ -172,7 +172,7 @@ func (i *Invocation) do() {
 			i.err = errPanic
 		}
 	}()
-	i.value, i.err = i.of.handler(ctx, i)
+	i.value, i.err = i.registration.handler(ctx, i)
 }
 
 func (i *Invocation) serve() {
@@ -210,9 +210,9 @@ func (i *Invocation) reply(reads bool, canceled error) {
 	}()
 	err := i.err
 	if err == nil {
-		var what content
-		if what, err = results(i.value); err == nil {
-			err = i.s.yield(i.id, &what, reads)
+		var body content
+		if body, err = splitResults(i.value); err == nil {
+			err = i.s.yield(i.id, &body, reads)
 		}
 		if err != nil && !errors.Is(err, transport.ErrClosed) {
 			slog.Error("result of a WAMP handler cannot be sent", "uri", i.Procedure, "error", err)
@@ -224,35 +224,35 @@ func (i *Invocation) reply(reads bool, canceled error) {
 }
 
 // splitResults converts a handler's return value to the arguments of a YIELD.
-func results(v any) (content, error) {
+func splitResults(v any) (content, error) {
 	switch v := v.(type) {
 	case nil:
 		return content{}, nil
 	case Args:
-		return sorted(v)
+		return splitArgs(v)
 	case *Invocation:
-		return content{passed: &v.Message}, nil
+		return content{forwarded: &v.Message}, nil
 	}
-	return sorted([]any{v})
+	return splitArgs([]any{v})
 }
 
 // yield sends a YIELD with a final or progressive result. reads is true if the caller is the reader goroutine.
-func (s *session) yield(id wamp.ID, what *content, reads bool) (err error) {
-	b := scratches.Get().(*scratch)
+func (s *session) yield(id wamp.ID, body *content, reads bool) (err error) {
+	b := scratchPool.Get().(*scratch)
 	defer b.free()
 	b.m.Type, b.m.Request = wamp.Yield, id
-	if b.m.Payload, b.b, err = what.payload(s.format, b.b); err != nil {
+	if b.m.Payload, b.b, err = body.payload(s.format, b.b); err != nil {
 		return err
 	}
-	if what.options != nil {
-		if b.m.Dict, err = s.dict(what.options); err != nil {
+	if body.options != nil {
+		if b.m.Dict, err = s.encodeOptions(body.options); err != nil {
 			return err
 		}
 	}
 	if err := s.checkSize(&b.m); err != nil {
 		return err
 	}
-	b.via.Soon = reads || !s.guard.busy()
+	b.via.Soon = reads || !s.watchdog.busy()
 	b.via.Busy()
 	err = s.conn.SendVia(&b.via, &b.m)
 	b.via.Flush()
@@ -310,11 +310,11 @@ func (e *Error) payload(f wamp.Format) (wamp.Payload, error) {
 	if e.Kwargs != nil {
 		args = append(slices.Clip(args), Kwargs(e.Kwargs))
 	}
-	what, err := sorted(args)
+	body, err := splitArgs(args)
 	if err != nil {
 		return wamp.Payload{}, err
 	}
-	payload, _, err := what.payload(f, nil)
+	payload, _, err := body.payload(f, nil)
 	return payload, err
 }
 

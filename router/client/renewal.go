@@ -12,8 +12,8 @@ import (
 const (
 	// minRenewalPause is the shortest pause after a successful token renewal, and minRenewalRetryPause after any other
 	// attempt.
-	leastRenewalPause = 100 * time.Millisecond
-	leastRetryPause   = time.Second
+	minRenewalPause      = 100 * time.Millisecond
+	minRenewalRetryPause = time.Second
 )
 
 // renewal replaces a session's token before the token expires. Only one goroutine uses it.
@@ -39,7 +39,7 @@ func (s *session) startRenewal(token string) {
 
 func (r *renewal) run() {
 	wait := time.Until(r.expires) / 2
-	for pause(r.s.ctx, max(wait, leastRenewalPause)) && time.Now().Before(r.expires) {
+	for pause(r.s.ctx, max(wait, minRenewalPause)) && time.Now().Before(r.expires) {
 		wait = r.attempt()
 	}
 }
@@ -47,7 +47,7 @@ func (r *renewal) run() {
 // attempt fetches a token from the Login, and sends it to the router if it is new. It returns the time until the next
 // attempt.
 func (r *renewal) attempt() time.Duration {
-	soon := max(time.Until(r.expires)/10, leastRetryPause)
+	soon := max(time.Until(r.expires)/10, minRenewalRetryPause)
 	c := r.s.c
 	c.loginMu.Lock()
 	token, err := c.cfg.Login.freshTicket()
@@ -74,7 +74,7 @@ func (r *renewal) attempt() time.Duration {
 
 func (r *renewal) present(token string) error {
 	sent := time.Now()
-	answer, err := r.s.ask(r.s.ctx, order{what: wamp.Call, uri: contract.RenewTokenProcedure}, &content{args: []any{token}}, nil)
+	answer, err := r.s.roundTrip(r.s.ctx, requestHead{msgType: wamp.Call, uri: contract.RenewTokenProcedure}, &content{args: []any{token}}, nil)
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (r *renewal) present(token string) error {
 
 // report passes a failed renewal to Config.OnError, unless the end of the session caused it.
 func (r *renewal) report(err error) {
-	if r.s.ctx.Err() == nil && !errors.Is(err, errGone) && !errors.Is(err, ErrLost) {
+	if r.s.ctx.Err() == nil && !errors.Is(err, errNotBegun) && !errors.Is(err, ErrLost) {
 		r.retries.failed(fmt.Errorf("the token was not renewed: %w", err))
 	}
 }

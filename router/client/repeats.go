@@ -40,18 +40,18 @@ type repeat struct {
 	prefix    string
 	hasPrefix bool
 	// ready receives the next session once all earlier calls have been resent.
-	turn chan *session
-	done chan struct{}
+	ready chan *session
+	done  chan struct{}
 }
 
 // shouldRepeat reports whether a call that failed with err should be resent in the next session. m is the router's ERROR, or
 // nil if no answer arrived.
-func (s *session) handsBack(m *wamp.Message, err error, policy repeatPolicy) bool {
+func (s *session) shouldRepeat(m *wamp.Message, err error, policy repeatPolicy) bool {
 	if policy == noRepeat || err == nil {
 		return false
 	}
 	if m == nil {
-		return errors.Is(err, errGone)
+		return errors.Is(err, errNotBegun)
 	}
 	if m.URI != wamp.ErrUnavailable || !errors.Is(err, ErrNotExecuted) {
 		return false
@@ -70,7 +70,7 @@ func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) 
 	if s.repeatsTaken {
 		return nil
 	}
-	r := &repeat{from: s, request: request, uri: uri, turn: make(chan *session, 1), done: make(chan struct{})}
+	r := &repeat{from: s, request: request, uri: uri, ready: make(chan *session, 1), done: make(chan struct{})}
 	if !s.abilities.AddressedCalls { // routers before 0.10.0 name no prefix, so any URI may belong to the procedure
 		r.hasPrefix = true
 	} else if refusal != nil {
@@ -90,7 +90,7 @@ func (s *session) takeRepeats() []*repeat {
 		<-s.repeated
 	}
 	s.mu.Lock()
-	incomplete := s.stops && !s.moved && (s.open.n > 0 || s.over)
+	incomplete := s.routerStopping && !s.moved && (s.open.n > 0 || s.closed)
 	s.mu.Unlock()
 	if incomplete {
 		<-s.ended // only the router's second GOODBYE shows which calls it has not begun
@@ -107,20 +107,20 @@ func (s *session) takeRepeats() []*repeat {
 // replace makes next the current session, and starts a goroutine that lets the unexecuted calls of old be resent there, in
 // order.
 func (c *Client) replace(old, next *session) {
-	next.hold = c.holdAfter(old)
+	next.gate = c.newRepeatGate(old)
 	next.repeated = make(chan struct{})
 	next.repeating.Store(true)
-	c.use(next)
+	c.setCurrent(next)
 	go func() {
 		repeats := old.takeRepeats()
-		if next.hold != nil {
-			next.hold.list(repeats)
+		if next.gate != nil {
+			next.gate.setProcedures(repeats)
 		}
 		for _, r := range repeats {
-			if next.hold != nil {
-				next.hold.await(r.request)
+			if next.gate != nil {
+				next.gate.await(r.request)
 			}
-			r.turn <- next
+			r.ready <- next
 			<-r.done
 		}
 		next.repeating.Store(false)
@@ -131,35 +131,35 @@ func (c *Client) replace(old, next *session) {
 // sessionFor returns the session in which to send a call or event, once the calls that must precede it have been resent.
 // connecting limits the wait for a connection, and must end when ctx ends. On success, the caller must call
 // session.encodeAndSend or body.endRepeat.
-func (c *Client) sessionFor(ctx, connecting context.Context, o order, what *content) (*session, error) {
-	if what.repeat != nil {
-		s, err := what.repeat.awaitTurn(ctx, connecting)
+func (c *Client) sessionFor(ctx, connecting context.Context, o requestHead, body *content) (*session, error) {
+	if body.repeat != nil {
+		s, err := body.repeat.awaitReady(ctx, connecting)
 		if err != nil {
-			what.endRepeat()
+			body.endRepeat()
 		}
 		return s, err
 	}
-	s, err := c.joined(connecting)
+	s, err := c.awaitSession(connecting)
 	if err != nil || !s.repeating.Load() {
 		return s, err
 	}
-	return s, s.awaitRepeats(ctx, o, what)
+	return s, s.awaitRepeats(ctx, o, body)
 }
 
 // awaitRepeats blocks a new request until the previous session's calls have been resent, unless s.gate allows the request to
 // overtake them.
-func (s *session) awaitRepeats(ctx context.Context, o order, what *content) error {
-	if s.hold != nil {
-		if err := s.c.await(ctx, s.hold.listed); err != nil {
+func (s *session) awaitRepeats(ctx context.Context, o requestHead, body *content) error {
+	if s.gate != nil {
+		if err := s.c.await(ctx, s.gate.listed); err != nil {
 			return err
 		}
-		if o.what != wamp.Call || !s.hold.covers(o.uri) || what.ofOnConnect || s.c.inOnConnect() {
+		if o.msgType != wamp.Call || !s.gate.covers(o.uri) || body.fromOnConnect || s.c.inOnConnect() {
 			return nil
 		}
-		if s.hold.mayBeUnrelated(o.uri) {
-			s.hold.end()
+		if s.gate.mayBeUnrelated(o.uri) {
+			s.gate.releaseAll()
 		}
-		stop := s.hold.limit(ctx, wamp.MaxID)
+		stop := s.gate.releaseBeforeDeadline(ctx, wamp.MaxID)
 		defer stop()
 	}
 	return s.c.await(ctx, s.repeated)
@@ -177,23 +177,23 @@ func (c *Client) await(ctx context.Context, done <-chan struct{}) error {
 	}
 }
 
-func (r *repeat) awaitTurn(ctx, connecting context.Context) (*session, error) {
+func (r *repeat) awaitReady(ctx, connecting context.Context) (*session, error) {
 	c := r.from.c
 	select {
 	case <-r.from.ctx.Done():
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	next, err := c.joined(connecting)
+	next, err := c.awaitSession(connecting)
 	if err != nil {
 		return nil, err
 	}
-	if next.hold != nil {
-		stop := next.hold.limit(ctx, r.request)
+	if next.gate != nil {
+		stop := next.gate.releaseBeforeDeadline(ctx, r.request)
 		defer stop()
 	}
 	select {
-	case s := <-r.turn:
+	case s := <-r.ready:
 		return s, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -203,14 +203,14 @@ func (r *repeat) awaitTurn(ctx, connecting context.Context) (*session, error) {
 }
 
 // sendRepeat resends a call that is at the head of the resend queue, and then unblocks the next call.
-func (s *session) shipRepeat(ctx context.Context, o order, what *content, r receiver) (wamp.ID, error) {
-	defer close(what.repeat.done)
+func (s *session) sendRepeat(ctx context.Context, o requestHead, body *content, r receiver) (wamp.ID, error) {
+	defer close(body.repeat.done)
 	// Clear it first, since the answer may arrive before encodeAndSend returns.
-	what.repeat = nil
-	id, err := s.ship(ctx, o, what, r)
-	if errors.Is(err, errGone) {
+	body.repeat = nil
+	id, err := s.encodeAndSend(ctx, o, body, r)
+	if errors.Is(err, errNotBegun) {
 		// This session has ended too. Queue the call behind those that it has already resent.
-		what.repeat = s.addRepeat(wamp.MaxID, o.uri, nil)
+		body.repeat = s.addRepeat(wamp.MaxID, o.uri, nil)
 	}
 	return id, err
 }

@@ -27,17 +27,17 @@ const (
 var errCallTimeout = errors.New("CallOptions.Timeout has passed")
 
 // retryingCall is the state of a call with CallOptions, which may be sent several times.
-type attempts struct {
+type retryingCall struct {
 	c         *Client
 	procedure string
-	what      content
+	body      content
 	options   CallOptions
 
 	// timeoutAt is the time at which CallOptions.Timeout expires, or zero without a Timeout.
 	timeoutAt time.Time
 	// graceCtx limits the wait for an answer if the router marks the timeouts of unexecuted calls. It ends a little after
 	// timeoutAt, because only the router's error shows whether a callee received the call. It is nil without a Timeout.
-	patient context.Context
+	graceCtx context.Context
 	// mayHaveRun is true once an attempt has failed in a way that leaves open whether a callee executed it.
 	mayHaveRun bool
 	// streamed is true once a progressive result was delivered. The call is then not retried, because a retry would deliver
@@ -46,41 +46,41 @@ type attempts struct {
 }
 
 // callWithOptions makes a call whose arguments include CallOptions, and applies their timeout and retries.
-func (c *Client) callWithOptions(ctx context.Context, procedure string, what content) (*Result, error) {
-	a := &attempts{c: c, procedure: procedure, what: what, options: *what.call}
+func (c *Client) callWithOptions(ctx context.Context, procedure string, body content) (*Result, error) {
+	a := &retryingCall{c: c, procedure: procedure, body: body, options: *body.call}
 	if a.options.Timeout < 0 {
 		return nil, fmt.Errorf("CallOptions.Timeout is negative: %v", a.options.Timeout)
 	}
-	if what.instance != "" {
-		return c.callInstance(ctx, procedure, what)
+	if body.instance != "" {
+		return c.callInstance(ctx, procedure, body)
 	}
 	a.options.Retry = a.options.Retry || a.options.Idempotent
 	if a.options.Retry && a.options.TransactionHash == "" {
 		a.options.TransactionHash = rand.Text()
 	}
 	if a.options.Retry {
-		a.what.policy = repeatAlways
+		a.body.policy = repeatAlways
 	}
-	a.what.call = nil
-	a.what.options = merged(a.options.options(), what.options)
-	endPatience := func() {}
+	a.body.call = nil
+	a.body.options = merged(a.options.options(), body.options)
+	endGrace := func() {}
 	if a.options.Timeout > 0 {
 		a.timeoutAt = time.Now().Add(a.options.Timeout)
-		var cancel, cancelPatient context.CancelFunc
-		a.patient, cancelPatient = context.WithDeadline(ctx, a.timeoutAt.Add(min(a.options.Timeout/4, maxTimeoutGrace)))
-		defer cancelPatient()
+		var cancel, cancelGrace context.CancelFunc
+		a.graceCtx, cancelGrace = context.WithDeadline(ctx, a.timeoutAt.Add(min(a.options.Timeout/4, maxTimeoutGrace)))
+		defer cancelGrace()
 		ctx, cancel = context.WithDeadlineCause(ctx, a.timeoutAt, errCallTimeout)
 		defer cancel()
-		endPatience = func() { context.AfterFunc(ctx, cancelPatient) }
+		endGrace = func() { context.AfterFunc(ctx, cancelGrace) }
 	}
-	if what.progress != nil {
-		a.what.progress = func(part *Result) {
+	if body.progress != nil {
+		a.body.progress = func(part *Result) {
 			if !a.streamed {
 				// The router restarts its timeout with each progressive result, so stop waiting for its timeout error.
-				endPatience()
+				endGrace()
 			}
 			a.streamed = true
-			what.progress(part)
+			body.progress(part)
 		}
 	}
 	result, err := a.run(ctx)
@@ -91,8 +91,8 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, what con
 }
 
 // run sends the call until it is answered or must not be repeated.
-func (a *attempts) run(ctx context.Context) (*Result, error) {
-	defer a.what.endRepeat()
+func (a *retryingCall) run(ctx context.Context) (*Result, error) {
+	defer a.body.endRepeat()
 	lastRepeat, limited := ctx.Deadline()
 	if !limited {
 		lastRepeat = time.Now().Add(defaultRetryTime)
@@ -107,12 +107,12 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 		hadRun := a.mayHaveRun
 		result, err := a.send(ctx, s)
 		firstLoss := a.mayHaveRun && !hadRun
-		routerStops := errors.Is(err, errGone) || errors.Is(err, ErrUnavailable) && s.isMoving()
+		routerStops := errors.Is(err, errNotBegun) || errors.Is(err, ErrUnavailable) && s.isMoving()
 		if !limited && (firstLoss || routerStops) {
 			// Do not count this attempt against the retry time, so that even a long call can be retried.
 			lastRepeat = lastRepeat.Add(time.Since(sent))
 		}
-		if errors.Is(err, errGone) {
+		if errors.Is(err, errNotBegun) {
 			continue
 		}
 		if err == nil || !a.mayRepeat(s, err) {
@@ -131,14 +131,14 @@ func (a *attempts) run(ctx context.Context) (*Result, error) {
 }
 
 // connect returns the session for the next attempt. A call with Retry waits for a connection until lastRepeat.
-func (a *attempts) connect(ctx context.Context, lastRepeat time.Time) (*session, error) {
+func (a *retryingCall) connect(ctx context.Context, lastRepeat time.Time) (*session, error) {
 	connecting := ctx
 	if _, limited := ctx.Deadline(); !limited && a.options.Retry {
 		var cancel context.CancelFunc
 		connecting, cancel = context.WithDeadlineCause(ctx, lastRepeat, errCallTimeout)
 		defer cancel()
 	}
-	s, err := a.c.sessionFor(ctx, connecting, order{what: wamp.Call, uri: a.procedure}, &a.what)
+	s, err := a.c.sessionFor(ctx, connecting, requestHead{msgType: wamp.Call, uri: a.procedure}, &a.body)
 	if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(connecting), errCallTimeout) {
 		return nil, timeoutError("not connected to a router")
 	}
@@ -146,20 +146,20 @@ func (a *attempts) connect(ctx context.Context, lastRepeat time.Time) (*session,
 }
 
 // send sends the call once in s, and waits for its answer. It updates a.mayHaveRun.
-func (a *attempts) send(ctx context.Context, s *session) (*Result, error) {
+func (a *retryingCall) send(ctx context.Context, s *session) (*Result, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	if !a.timeoutAt.IsZero() {
-		a.what.options["timeout"] = max(time.Until(a.timeoutAt), time.Millisecond)
+		a.body.options["timeout"] = max(time.Until(a.timeoutAt), time.Millisecond)
 	}
 	waiting := ctx
-	if a.patient != nil && s.abilities.MarksTimeouts {
-		waiting = a.patient
+	if a.graceCtx != nil && s.abilities.MarksTimeouts {
+		waiting = a.graceCtx
 	}
-	w, err := s.ask(waiting, order{what: wamp.Call, uri: a.procedure}, &a.what, nil)
+	w, err := s.roundTrip(waiting, requestHead{msgType: wamp.Call, uri: a.procedure}, &a.body, nil)
 	if err != nil {
-		unsent := errors.Is(err, errGone) || errors.Is(err, transport.ErrTooLarge)
+		unsent := errors.Is(err, errNotBegun) || errors.Is(err, transport.ErrTooLarge)
 		a.mayHaveRun = a.mayHaveRun || !unsent && !errors.Is(err, ErrNotExecuted)
 		if errors.Is(err, waiting.Err()) {
 			return nil, cmp.Or(ctx.Err(), err)
@@ -171,7 +171,7 @@ func (a *attempts) send(ctx context.Context, s *session) (*Result, error) {
 }
 
 // mayRepeat reports whether the call may be sent again after an attempt in a session has ended in err.
-func (a *attempts) mayRepeat(s *session, err error) bool {
+func (a *retryingCall) mayRepeat(s *session, err error) bool {
 	if !a.options.Retry || a.streamed || errors.Is(err, ErrTimeout) {
 		return false
 	}
@@ -179,7 +179,7 @@ func (a *attempts) mayRepeat(s *session, err error) bool {
 		// In clienttest, fail at once if the test has not faked the procedure.
 		return false
 	}
-	if addresses(a.procedure, a.what.options) && isFinal(err) {
+	if usesAddressing(a.procedure, a.body.options) && isFinal(err) {
 		return false
 	}
 	if errors.Is(err, ErrNotExecuted) {
@@ -196,7 +196,7 @@ func (a *attempts) mayRepeat(s *session, err error) bool {
 }
 
 // finalError returns the error for the caller. It matches ErrNotExecuted only if no attempt may have run.
-func (a *attempts) finalError(ctx context.Context, err error) error {
+func (a *retryingCall) finalError(ctx context.Context, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) && errors.Is(context.Cause(ctx), errCallTimeout) {
 		err = timeoutError(fmt.Sprintf("no result within %v", a.options.Timeout))
 	}

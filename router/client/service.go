@@ -26,12 +26,12 @@ import (
 type Service struct {
 	client *Client
 	// configErr is non-nil if the configuration is invalid. Run returns it.
-	invalid error
-	ready   chan struct{}
+	configErr error
+	ready     chan struct{}
 	// leaseCandidates lists the procedures that lease requests may name, in the order of their declaration.
-	anchors anchors
+	leaseCandidates leaseCandidates
 	// jobsStopped is true once the jobs have returned and will not be restarted.
-	served atomic.Bool
+	jobsStopped atomic.Bool
 	// unregistered is set when the service begins to unregister.
 	unregistered atomic.Bool
 	// earlyCalls counts the open outgoing calls that began before drained was set, and lateCalls those that began
@@ -41,7 +41,7 @@ type Service struct {
 	// session was lost.
 	runningHandlers atomic.Int64
 	// eventReaders is the set of the running Events loops. Its keys are their *Subscription values.
-	readings sync.Map
+	eventReaders sync.Map
 
 	mu sync.Mutex
 	// started is set by Run. Declarations do not change from then on.
@@ -56,7 +56,7 @@ type Service struct {
 	handlers   map[string]Handler
 	signatures []Signature
 	// drained is true once the stopping service has unregistered and answered its remaining invocations.
-	answered bool
+	drained bool
 	// closing is true once the stopping service has also waited for its event handlers. New outgoing calls are then refused.
 	closing bool
 	// calls tracks the outgoing calls that began before drained was set. A stop waits for them without a time limit.
@@ -85,10 +85,10 @@ func NewService(configure ...func(*Config)) *Service {
 	c.watchesIdle = true
 	c.logsRetries = logsRetries
 	return &Service{
-		client:   c,
-		invalid:  err,
-		ready:    make(chan struct{}),
-		handlers: map[string]Handler{},
+		client:    c,
+		configErr: err,
+		ready:     make(chan struct{}),
+		handlers:  map[string]Handler{},
 	}
 }
 
@@ -123,7 +123,7 @@ func (s *Service) Ready() <-chan struct{} { return s.ready }
 // service waits for the call to end. In a handler, pass the handler's context: while the service stops, a call to one of its
 // own procedures then runs in this instance.
 func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *Result, err error) {
-	what, err := sortedForCall(args)
+	what, err := splitCallArgs(args)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func (s *Service) beginCall() (early, ok bool) {
 	if s.closing {
 		return false, false
 	}
-	if s.answered {
+	if s.drained {
 		s.lateCalls.Add(1)
 		return false, true
 	}
@@ -223,8 +223,8 @@ func (s *Service) Run(ctx context.Context) error {
 		return errors.New("the service has been run before")
 	}
 	defer s.client.Close()
-	if s.invalid != nil {
-		return s.invalid
+	if s.configErr != nil {
+		return s.configErr
 	}
 	if len(s.jobs) > 0 && len(s.procedures) == 0 {
 		return errors.New("a job needs a procedure, which names the WampService whose lease it takes")
@@ -236,7 +236,7 @@ func (s *Service) Run(ctx context.Context) error {
 	defer close(stopped)
 	explaining.Go(func() { s.explainSlowStop(ctx, stopped) })
 	err := s.serve(ctx)
-	s.served.Store(true)
+	s.jobsStopped.Store(true)
 	s.finish(context.WithoutCancel(ctx))
 	return err
 }
@@ -249,13 +249,13 @@ func (s *Service) serve(parent context.Context) error {
 	ctx, fail := context.WithCancelCause(parent)
 	defer fail(nil)
 
-	if _, err := s.client.joined(ctx); err != nil {
+	if _, err := s.client.awaitSession(ctx); err != nil {
 		fail(err)
 	}
 	s.bindAll(ctx, fail, &watchers)
 	if len(s.jobs) > 0 {
-		once := func(on *session) error { return s.anchors.leaseOnce(ctx, on, s.runJobs) }
-		_ = s.client.repeatLease(ctx, nil, once, s.untilNextJob) // leaseLoop fails only if the client is closed
+		once := func(on *session) error { return s.leaseCandidates.leaseOnce(ctx, on, s.runJobs) }
+		_ = s.client.leaseLoop(ctx, nil, once, s.untilNextJob) // leaseLoop fails only if the client is closed
 	}
 	select {
 	case <-ctx.Done():
@@ -277,9 +277,9 @@ func (s *Service) finish(ctx context.Context) {
 		s.client.report(err)
 	}
 	s.mu.Lock()
-	s.answered = true
+	s.drained = true
 	s.mu.Unlock()
-	left := s.finishEvents(eventPatience)
+	left := s.finishEvents(eventGrace)
 	s.mu.Lock()
 	s.closing = true
 	s.mu.Unlock()
@@ -303,7 +303,7 @@ func (s *Service) finish(ctx context.Context) {
 
 // eventGrace is the total time for which a stopping service waits for event handlers. The wait needs a limit because a
 // handler may be blocked on a channel that is no longer read.
-const eventPatience = 5 * time.Second
+const eventGrace = 5 * time.Second
 
 // finishEvents waits until the events that have arrived are handled and the remaining handlers of procedures have returned.
 // It returns what is left of limit.

@@ -17,7 +17,7 @@ import (
 )
 
 // goodbyeTimeout is how long the client keeps a connection open after either side has sent GOODBYE.
-const parting = 2 * time.Second
+const goodbyeTimeout = 2 * time.Second
 
 // receiver receives the outcome of a request. The reader goroutine calls answered for each progressive result, and then once
 // with either the final answer m, or the reason err why none will come. m is valid only until answered returns. answered
@@ -30,23 +30,23 @@ type receiver interface {
 // each reconnect.
 type session struct {
 	Session
-	c       *Client
-	at      int // index of Address in Config.Addresses
-	conn    transport.Conn
-	silence *silenceWatch // nil if Config.SilenceTimeout does not apply
+	c            *Client
+	addressIndex int // index of Address in Config.Addresses
+	conn         transport.Conn
+	silence      *silenceWatch // nil if Config.SilenceTimeout does not apply
 	// abilities holds the features and limits that the router announced in WELCOME.
 	abilities abilities.Abilities
 	// supportsLeave is true if the router offers the procedure wamp.service.leave.
-	handsOver bool
-	format    wamp.Format
-	guard     *guard
-	answers   kind // records whether the callbacks of Client.Go have been slow
-	m         wamp.Message
+	supportsLeave bool
+	format        wamp.Format
+	watchdog      *slowHandlerWatchdog
+	callbackGroup handlerGroup // records whether the callbacks of Client.Go have been slow
+	m             wamp.Message
 
 	// ctx ends when the router sends GOODBYE, the client has moved to another router, or the session ends.
-	ctx   context.Context
-	leave context.CancelFunc
-	ended chan struct{} // closed when the connection is closed and all requests have ended
+	ctx       context.Context
+	cancelCtx context.CancelFunc
+	ended     chan struct{} // closed when the connection is closed and all requests have ended
 	// restored is closed when each registration and subscription of earlier sessions has been requested and answered.
 	restored chan struct{}
 	// repeating is true while this session resends the previous session's unexecuted calls. repeated is closed when all are
@@ -55,28 +55,28 @@ type session struct {
 	repeated  chan struct{}
 	// gate, if not nil, delays the resent calls until this session is set up. It is assigned before the session becomes
 	// current.
-	hold *hold
+	gate *repeatGate
 
-	mu      sync.Mutex
-	last    wamp.ID
-	open    table[receiver]
-	serving table[*Invocation]
+	mu          sync.Mutex
+	lastRequest wamp.ID
+	open        table[receiver]
+	serving     table[*Invocation]
 	// procedures and topics map the router's registration and subscription ids to the client's objects that share each id.
 	// No list is empty. Registrations are sorted oldest first, and the newest handles the invocations.
 	procedures map[wamp.ID][]*Registration
 	topics     map[wamp.ID][]*Subscription
 	// unregistering maps an id to the last Registration that used it, which keeps handling invocations until UNREGISTERED
 	// arrives.
-	leaving map[wamp.ID]*Registration
-	asked   map[target]*awaited
-	left    bool // true once either side has sent GOODBYE, or the session has ended
+	unregistering map[wamp.ID]*Registration
+	pendingBinds  map[target]*pendingBind
+	closing       bool // true once either side has sent GOODBYE, or the session has ended
 	// routerStopping is true if the router sent GOODBYE because it is stopping; it still answers the requests that it has
 	// begun. mayResend is true once its second GOODBYE confirms that it has done so, and unanswered requests can be sent
 	// again.
-	stops, again bool
-	over         bool
-	why          error
-	idle         chan struct{} // closed when the last running invocation is answered
+	routerStopping, mayResend bool
+	closed                    bool
+	closeReason               error
+	idle                      chan struct{} // closed when the last running invocation is answered
 	// successor is nil until the router asks the client to move to another router. When the move has ended, it receives the
 	// new session, or nil.
 	successor chan *session
@@ -97,16 +97,16 @@ type scratch struct {
 }
 
 // maxPooledBuffer is the capacity in bytes above which a buffer is not reused.
-const mostKept = 64 << 10
+const maxPooledBuffer = 64 << 10
 
-var scratches = sync.Pool{New: func() any { return new(scratch) }}
+var scratchPool = sync.Pool{New: func() any { return new(scratch) }}
 
 func (b *scratch) free() {
 	b.m = wamp.Message{}
-	if cap(b.b) > mostKept {
+	if cap(b.b) > maxPooledBuffer {
 		b.b = nil
 	}
-	scratches.Put(b)
+	scratchPool.Put(b)
 }
 
 // request assigns a request id to b.m, sends it, and returns the id. r receives the answer, and is nil if none is expected.
@@ -119,31 +119,31 @@ func (s *session) request(b *scratch, r receiver) (wamp.ID, error) {
 }
 
 func (s *session) requestLocked(b *scratch, r receiver) (wamp.ID, error) {
-	if s.left || s.over || s.moved && b.m.URI != move.Procedure {
-		return 0, errGone
+	if s.closing || s.closed || s.moved && b.m.URI != move.Procedure {
+		return 0, errNotBegun
 	}
-	s.last++
-	b.m.Request = s.last
+	s.lastRequest++
+	b.m.Request = s.lastRequest
 	// Choose which goroutine writes the message. While the reader goroutine is processing input, it writes the message
 	// afterwards, so that the calls triggered by several answers share one write. Application code may hold the reader up,
 	// so while such code runs, only Client.Go (which callbacks call) leaves messages to the reader. In all other cases the
 	// message is written at once if no request is open, and otherwise by the connection's writer, which batches messages.
-	_, async := r.(*async)
-	if b.via.Soon = async || !s.guard.busy(); s.open.n > 0 {
+	_, async := r.(*asyncCall)
+	if b.via.Soon = async || !s.watchdog.busy(); s.open.n > 0 {
 		b.via.Busy()
 	}
 	if r != nil {
-		s.open.put(s.last, r)
+		s.open.put(s.lastRequest, r)
 		s.startSilenceWatch()
 	}
 	if err := s.conn.SendVia(&b.via, &b.m); err != nil {
 		if r != nil {
-			s.open.take(s.last)
+			s.open.take(s.lastRequest)
 		}
-		s.last-- // a gap in the ids is a protocol error (WAMP basic profile, "Protocol Errors")
-		return 0, s.refused(err)
+		s.lastRequest-- // a gap in the ids is a protocol error (WAMP basic profile, "Protocol Errors")
+		return 0, s.handleSendError(err)
 	}
-	return s.last, nil
+	return s.lastRequest, nil
 }
 
 // checkSize returns an error for a message above Config.MaxMessageSize or the router's limit. A router would close the
@@ -162,10 +162,10 @@ func (s *session) checkSize(m *wamp.Message) error {
 
 // handleSendError returns the error for a request that could not be sent. If the connection is closed, it makes new requests
 // wait for the next session and returns errNotBegun, so that the request is retried there.
-func (s *session) refused(err error) error {
+func (s *session) handleSendError(err error) error {
 	if errors.Is(err, transport.ErrClosed) {
-		s.c.lose(s)
-		return errGone
+		s.c.clearCurrent(s)
+		return errNotBegun
 	}
 	return err
 }
@@ -210,11 +210,11 @@ func (s *session) read() {
 func (s *session) handle(m *wamp.Message) (reads bool, err error) {
 	switch m.Type {
 	case wamp.Result, wamp.Error, wamp.Published, wamp.Registered, wamp.Subscribed, wamp.Unsubscribed, wamp.Unregistered:
-		return s.answer(m), nil
+		return s.handleAnswer(m), nil
 	case wamp.Invocation:
-		return s.invoked(m), nil
+		return s.handleInvocation(m), nil
 	case wamp.Event:
-		s.event(m)
+		s.handleEvent(m)
 	case wamp.Interrupt:
 		s.mu.Lock()
 		i, ok := s.serving.get(m.Request)
@@ -223,7 +223,7 @@ func (s *session) handle(m *wamp.Message) (reads bool, err error) {
 			i.ctx.cancel(context.Canceled)
 		}
 	case wamp.Goodbye:
-		return true, s.goodbye(m)
+		return true, s.handleGoodbye(m)
 	case wamp.Abort:
 		return false, newError(m)
 	default:
@@ -233,7 +233,7 @@ func (s *session) handle(m *wamp.Message) (reads bool, err error) {
 }
 
 // isProgressive reports whether m is a progressive RESULT, which further results follow.
-func progressing(m *wamp.Message) bool {
+func isProgressive(m *wamp.Message) bool {
 	if m.Type != wamp.Result || len(m.Dict.Raw) < len("progress") {
 		return false
 	}
@@ -241,21 +241,21 @@ func progressing(m *wamp.Message) bool {
 	return more
 }
 
-func (s *session) answer(m *wamp.Message) bool {
+func (s *session) handleAnswer(m *wamp.Message) bool {
 	if m.Request == 0 {
-		s.revoked(m)
+		s.handleRevocation(m)
 		return true
 	}
-	more := progressing(m)
+	more := isProgressive(m)
 	s.mu.Lock()
 	r, ok := s.open.get(m.Request)
 	if ok && !more {
 		s.open.take(m.Request)
 	}
-	part := s.left && s.open.n == 0 && s.stops
+	lastAnswer := s.closing && s.open.n == 0 && s.routerStopping
 	s.mu.Unlock()
-	if part {
-		s.farewell()
+	if lastAnswer {
+		s.replyGoodbye()
 	}
 	if !ok { // the request was canceled
 		return true
@@ -266,34 +266,34 @@ func (s *session) answer(m *wamp.Message) bool {
 // handleGoodbye handles a GOODBYE from the router. If it follows an earlier GOODBYE of either side, the returned error ends
 // the session. Otherwise the client reconnects at once, and replies with GOODBYE; a stopping router gets that reply only
 // after it has answered the open requests.
-func (s *session) goodbye(m *wamp.Message) error {
-	why := newGoodbye(m)
-	s.c.lose(s)
+func (s *session) handleGoodbye(m *wamp.Message) error {
+	why := goodbyeError(m)
+	s.c.clearCurrent(s)
 	s.mu.Lock()
-	already := s.left
-	s.left = true
+	already := s.closing
+	s.closing = true
 	if already {
-		s.again = s.stops && m.URI == wamp.CloseGoodbyeAndOut
+		s.mayResend = s.routerStopping && m.URI == wamp.CloseGoodbyeAndOut
 	} else {
 		// After GOODBYE, this project's routers begin no new request, answer those that they have begun, and then send a
 		// second GOODBYE.
-		s.stops = strings.HasPrefix(s.agent, "wamp-router/") && m.URI == wamp.CloseSystemShutdown
-		s.why = why
+		s.routerStopping = strings.HasPrefix(s.agent, "wamp-router/") && m.URI == wamp.CloseSystemShutdown
+		s.closeReason = why
 	}
 	waits := s.open.n > 0
 	s.mu.Unlock()
 	if already {
 		return why
 	}
-	s.leave()
-	time.AfterFunc(parting, s.conn.Close)
-	if !waits || !s.stops {
-		s.farewell()
+	s.cancelCtx()
+	time.AfterFunc(goodbyeTimeout, s.conn.Close)
+	if !waits || !s.routerStopping {
+		s.replyGoodbye()
 	}
 	return nil
 }
 
-func newGoodbye(m *wamp.Message) error {
+func goodbyeError(m *wamp.Message) error {
 	e := &Error{URI: strings.Clone(m.URI)}
 	if text, _ := m.Dict.Str("message"); text != "" {
 		e.Args = []any{strings.Clone(text)}
@@ -301,47 +301,47 @@ func newGoodbye(m *wamp.Message) error {
 	return e
 }
 
-// farewell answers the router's GOODBYE.
-func (s *session) farewell() {
+// replyGoodbye answers the router's GOODBYE.
+func (s *session) replyGoodbye() {
 	s.send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseGoodbyeAndOut})
 }
 
 // beginClose sends GOODBYE, or closes the connection if a GOODBYE was already sent. The session ends when the router
 // replies, or after goodbyeTimeout.
-func (s *session) part() {
+func (s *session) beginClose() {
 	s.mu.Lock()
-	already := s.left || s.over
-	s.left = true
+	already := s.closing || s.closed
+	s.closing = true
 	s.mu.Unlock()
 	if already {
 		s.conn.Close()
 		return
 	}
 	s.send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseRealm})
-	time.AfterFunc(parting, s.conn.Close)
+	time.AfterFunc(goodbyeTimeout, s.conn.Close)
 }
 
 // end closes the connection, fails the open requests, and cancels the running invocations. err is the reason, unless a
 // GOODBYE has given one.
 func (s *session) end(err error) {
-	s.c.lose(s)
+	s.c.clearCurrent(s)
 	s.conn.Close()
 	s.mu.Lock()
-	again := s.left && s.again
-	s.left, s.over = true, true
-	if s.why == nil {
-		s.why = err
+	again := s.closing && s.mayResend
+	s.closing, s.closed = true, true
+	if s.closeReason == nil {
+		s.closeReason = err
 	}
 	open := s.open
 	s.open = table[receiver]{}
-	serving := s.serving.empty()
+	serving := s.serving.takeAll()
 	s.mu.Unlock()
 	lost := ErrLost
 	switch {
 	case s.c.ctx.Err() != nil:
 		lost = ErrClosed
 	case again:
-		lost = errGone
+		lost = errNotBegun
 	}
 	for _, i := range serving {
 		i.ctx.cancel(context.Canceled)
@@ -349,7 +349,7 @@ func (s *session) end(err error) {
 	for id, r := range open.entries {
 		r.answered(s, id, nil, lost)
 	}
-	s.leave()
+	s.cancelCtx()
 	s.c.mu.Lock()
 	delete(s.c.sessions, s)
 	s.c.mu.Unlock()
@@ -357,21 +357,21 @@ func (s *session) end(err error) {
 }
 
 // isRouterStopping reports whether the router has sent GOODBYE because it is shutting down.
-func (s *session) dismissed() bool {
+func (s *session) isRouterStopping() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.stops
+	return s.routerStopping
 }
 
 // reason returns why the session ended.
 func (s *session) reason() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.why
+	return s.closeReason
 }
 
 // awaitIdle blocks until all running invocations are answered, or the session or ctx ends.
-func (s *session) quiet(ctx context.Context) error {
+func (s *session) awaitIdle(ctx context.Context) error {
 	s.mu.Lock()
 	if s.serving.n == 0 {
 		s.mu.Unlock()

@@ -13,51 +13,51 @@ import (
 // target identifies a procedure or topic with its match policy. The router may give all bindings with the same target the
 // same id.
 type target struct {
-	what wamp.MessageType // REGISTER or SUBSCRIBE
-	key  string
+	msgType wamp.MessageType // REGISTER or SUBSCRIBE
+	key     string
 }
 
-func (b *binding) target() target { return target{b.what, b.key()} }
+func (b *binding) target() target { return target{b.msgType, b.key()} }
 
 // pendingBind tracks the REGISTER or SUBSCRIBE requests in flight for one procedure or topic.
-type awaited struct {
+type pendingBind struct {
 	requests int
 	// released holds the ids that lost their last user while requests were in flight. After the last answer, the ids that
 	// are still unused are unregistered or unsubscribed.
-	spare map[wamp.ID]bool
+	released map[wamp.ID]bool
 }
 
 // beginBind records a REGISTER or SUBSCRIBE in flight for t. Until the matching endBind, no id of t is ended at the router,
 // because the answer may carry the same id.
-func (s *session) beginAsking(t target) {
+func (s *session) beginBind(t target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.asked[t] == nil {
-		s.asked[t] = &awaited{spare: map[wamp.ID]bool{}}
+	if s.pendingBinds[t] == nil {
+		s.pendingBinds[t] = &pendingBind{released: map[wamp.ID]bool{}}
 	}
-	s.asked[t].requests++
+	s.pendingBinds[t].requests++
 }
 
-func (s *session) endAsking(t target) {
+func (s *session) endBind(t target) {
 	s.mu.Lock()
-	a := s.asked[t]
+	a := s.pendingBinds[t]
 	a.requests--
 	if a.requests > 0 {
 		s.mu.Unlock()
 		return
 	}
-	delete(s.asked, t)
+	delete(s.pendingBinds, t)
 	s.mu.Unlock()
-	for id := range a.spare {
-		s.giveUp(t, id, nil)
+	for id := range a.released {
+		s.releaseID(t, id, nil)
 	}
 }
 
 // releaseID sends UNREGISTER or UNSUBSCRIBE for id, unless a binding still uses the id or may be about to. It does not wait
 // for the answer. unbind, if not nil, is called first and under the same lock, so that two bindings cannot both find that
 // they were the id's last user.
-func (s *session) giveUp(t target, id wamp.ID, unbind func(*session, wamp.ID)) *removal {
-	b := scratches.Get().(*scratch)
+func (s *session) releaseID(t target, id wamp.ID, unbind func(*session, wamp.ID)) *removal {
+	b := scratchPool.Get().(*scratch)
 	defer b.free()
 	defer b.via.Flush()
 	s.mu.Lock()
@@ -69,16 +69,16 @@ func (s *session) giveUp(t target, id wamp.ID, unbind func(*session, wamp.ID)) *
 	b.m.ID = id
 	b.m.Type = wamp.Unsubscribe
 	holders := len(s.topics[id])
-	if t.what == wamp.Register {
+	if t.msgType == wamp.Register {
 		b.m.Type = wamp.Unregister
 		holders = len(s.procedures[id])
-		r.leaving = s.leaving[id]
+		r.unregistering = s.unregistering[id]
 	}
 	switch {
 	case holders > 0:
 		r.result <- nil
-	case s.asked[t] != nil:
-		s.asked[t].spare[id] = true
+	case s.pendingBinds[t] != nil:
+		s.pendingBinds[t].released[id] = true
 		r.result <- nil
 	default:
 		if _, err := s.requestLocked(b, r); err != nil {
@@ -92,8 +92,8 @@ func (s *session) giveUp(t target, id wamp.ID, unbind func(*session, wamp.ID)) *
 type removal struct {
 	id wamp.ID
 	// unregistering is the entry of session.unregistering to delete when UNREGISTERED arrives, or nil.
-	leaving *Registration
-	result  chan error
+	unregistering *Registration
+	result        chan error
 }
 
 func (r *removal) answered(s *session, _ wamp.ID, m *wamp.Message, err error) bool {
@@ -101,8 +101,8 @@ func (r *removal) answered(s *session, _ wamp.ID, m *wamp.Message, err error) bo
 		err = s.answerError(m)
 	}
 	s.mu.Lock()
-	if err == nil && s.leaving[r.id] == r.leaving {
-		delete(s.leaving, r.id)
+	if err == nil && s.unregistering[r.id] == r.unregistering {
+		delete(s.unregistering, r.id)
 	}
 	s.mu.Unlock()
 	r.result <- err

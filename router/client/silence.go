@@ -27,13 +27,13 @@ type silenceWatch struct {
 	limit    int // number of silent checks after which the connection is dropped
 	timer    *time.Timer
 
-	running  bool
-	received uint64 // total bytes received as of the last check
-	quiet    int    // checks in a row without input
+	running      bool
+	received     uint64 // total bytes received as of the last check
+	silentChecks int    // checks in a row without input
 }
 
 // watchSilence creates the silenceWatch of a new session, if Config.SilenceTimeout applies to its router.
-func (s *session) watchSilence(d dialed) {
+func (s *session) watchSilence(d dialResult) {
 	timeout := s.c.cfg.SilenceTimeout
 	// Without heartbeats, a short silence cannot distinguish a dead router from a busy one.
 	if timeout == 0 && s.abilities.Heartbeats {
@@ -58,7 +58,7 @@ func (s *session) startSilenceWatch() {
 	}
 	w.running = true
 	w.received = w.stats.BytesIn.Load()
-	w.quiet = 0
+	w.silentChecks = 0
 	w.timer = time.AfterFunc(w.interval, s.checkSilence)
 }
 
@@ -66,7 +66,7 @@ func (s *session) checkSilence() {
 	w := s.silence
 	s.mu.Lock()
 	idle := s.open.n == 0 && s.serving.n == 0 && len(s.procedures) == 0
-	if s.over || idle && !s.c.watchesIdle {
+	if s.closed || idle && !s.c.watchesIdle {
 		w.running = false
 		s.mu.Unlock()
 		return
@@ -74,11 +74,11 @@ func (s *session) checkSilence() {
 	received := w.stats.BytesIn.Load()
 	if received != w.received {
 		w.received = received
-		w.quiet = 0
+		w.silentChecks = 0
 	} else if w.conn.Reading() {
-		w.quiet++
+		w.silentChecks++
 	}
-	quiet := w.quiet
+	quiet := w.silentChecks
 	w.timer.Reset(w.interval)
 	s.mu.Unlock()
 

@@ -30,7 +30,7 @@ func (s *Service) explainSlowStop(ctx context.Context, stopped <-chan struct{}) 
 		case <-stopped:
 			return
 		}
-		awaited := s.awaited()
+		awaited := s.stopBlockers()
 		if awaited != "" && awaited != logged {
 			slog.Warn("WAMP service is still stopping", "waiting_for", awaited)
 		}
@@ -39,8 +39,8 @@ func (s *Service) explainSlowStop(ctx context.Context, stopped <-chan struct{}) 
 }
 
 // stopBlockers describes the jobs or procedure handlers that a stop is waiting for, or returns "" if there are none.
-func (s *Service) awaited() string {
-	if len(s.jobs) > 0 && !s.served.Load() {
+func (s *Service) stopBlockers() string {
+	if len(s.jobs) > 0 && !s.jobsStopped.Load() {
 		return "the jobs"
 	}
 	if procedures := s.client.runningProcedures(); len(procedures) > 0 {
@@ -58,7 +58,7 @@ func (c *Client) runningProcedures() []string {
 	for _, s := range sessions {
 		s.mu.Lock()
 		for call := range s.serving.all {
-			uris[call.of.uri] = true
+			uris[call.registration.uri] = true
 		}
 		s.mu.Unlock()
 	}

@@ -79,7 +79,7 @@ func (s *session) mayPauseFor(stream wamp.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, open := s.open.get(stream)
-	if !open || s.left || len(s.procedures) > 0 || len(s.topics) > 0 || s.serving.n > 0 {
+	if !open || s.closing || len(s.procedures) > 0 || len(s.topics) > 0 || s.serving.n > 0 {
 		return false
 	}
 	for r := range s.open.all {

@@ -12,8 +12,8 @@ import (
 
 // maxQueuedEvents and maxQueuedEventBytes limit the queue of events that wait for a subscription's handler.
 const (
-	mostEvents     = 1 << 16
-	mostEventBytes = 128 << 20
+	maxQueuedEvents     = 1 << 16
+	maxQueuedEventBytes = 128 << 20
 )
 
 // Event is a published event, as a subscription's handler receives it.
@@ -33,7 +33,7 @@ type Subscription struct {
 	handler func(*Event)
 	hooks   hooks
 
-	queue   sync.Mutex
+	queueMu sync.Mutex
 	events  []*Event
 	bytes   int // total size of the queued events
 	running bool
@@ -44,7 +44,7 @@ type Subscription struct {
 	// queue.
 	unhandled atomic.Int64
 
-	following *following // nil except for Follow and Service.Events
+	following *followState // nil except for Follow and Service.Events
 }
 
 // Subscribe subscribes to a topic until Unsubscribe is called or the client is closed. The handler receives the events one
@@ -56,12 +56,12 @@ func (c *Client) Subscribe(ctx context.Context, topic string, handler func(*Even
 
 func (c *Client) subscribe(ctx context.Context, sub *Subscription, topic string, options []Options) (*Subscription, error) {
 	sub.init(c, wamp.Subscribe, topic, options)
-	sub.bound = func(s *session, id wamp.ID) {
+	sub.bind = func(s *session, id wamp.ID) {
 		s.topics[id] = append(s.topics[id], sub)
-		sub.subscribedAgain()
+		sub.handleSubscribed()
 	}
 	sub.unbind = sub.removeFrom
-	if err := c.keep(ctx, &sub.binding); err != nil {
+	if err := c.addBinding(ctx, &sub.binding); err != nil {
 		return nil, err
 	}
 	return sub, nil
@@ -82,13 +82,13 @@ func (sub *Subscription) removeFrom(s *session, id wamp.ID) {
 // Dropped returns how many events were dropped because the handler's queue was full, at 65536 events or 128 MiB. Drops are
 // also logged with log/slog.
 func (sub *Subscription) Dropped() uint64 {
-	sub.queue.Lock()
-	defer sub.queue.Unlock()
+	sub.queueMu.Lock()
+	defer sub.queueMu.Unlock()
 	return sub.dropped
 }
 
-func (s *session) event(m *wamp.Message) {
-	if isNotice(m) {
+func (s *session) handleEvent(m *wamp.Message) {
+	if isStopNotice(m) {
 		s.beginMove()
 		return
 	}
@@ -134,13 +134,13 @@ func (sub *Subscription) wantsRetained() bool {
 
 // add queues an event for the handler, or drops it if the queue is full.
 func (sub *Subscription) add(e *Event) {
-	sub.queue.Lock()
-	defer sub.queue.Unlock()
+	sub.queueMu.Lock()
+	defer sub.queueMu.Unlock()
 	if sub.following != nil && !sub.track(e) {
 		return
 	}
-	if len(sub.events) >= mostEvents || sub.bytes >= mostEventBytes {
-		if sub.overflows() {
+	if len(sub.events) >= maxQueuedEvents || sub.bytes >= maxQueuedEventBytes {
+		if sub.signalOverflow() {
 			return
 		}
 		if sub.dropped == sub.logged {
@@ -167,25 +167,25 @@ func (sub *Subscription) enqueue(e *Event) {
 
 // isRunning reports whether an event or a gap notification is queued or being handled.
 func (sub *Subscription) isRunning() bool {
-	sub.queue.Lock()
-	defer sub.queue.Unlock()
+	sub.queueMu.Lock()
+	defer sub.queueMu.Unlock()
 	return sub.running
 }
 
 func (sub *Subscription) run() {
 	var spare []*Event
 	for {
-		sub.queue.Lock()
+		sub.queueMu.Lock()
 		events := sub.events
 		sub.events = spare[:0]
 		sub.bytes = 0
 		if len(events) == 0 {
 			sub.logDropped()
 			sub.running, sub.events = false, nil
-			sub.queue.Unlock()
+			sub.queueMu.Unlock()
 			return
 		}
-		sub.queue.Unlock()
+		sub.queueMu.Unlock()
 		for i, e := range events {
 			events[i] = nil
 			sub.deliver(e)
@@ -233,8 +233,8 @@ func (sub *Subscription) logDropped() {
 // logUnhandled logs how many events were dropped or are still unhandled. A stopped Service calls it, because those events
 // are lost when the process exits.
 func (sub *Subscription) logUnhandled() {
-	sub.queue.Lock()
-	defer sub.queue.Unlock()
+	sub.queueMu.Lock()
+	defer sub.queueMu.Unlock()
 	sub.logDropped()
 	if n := sub.unhandled.Load(); n > 0 {
 		slog.Warn("WAMP service has stopped before its events were handled", "topic", sub.uri, "events", n)

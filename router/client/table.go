@@ -7,43 +7,43 @@ import (
 )
 
 const (
-	leastSlots = 16
-	mostSlots  = 1 << 16
+	minBuckets = 16
+	maxBuckets = 1 << 16
 )
 
 // table maps the ids of open requests or invocations to values. Ids are sequential, so most entries fit into a slice indexed
 // by the id's low bits, which avoids a map lookup.
 type table[V any] struct {
-	slots []slot[V]
-	rest  map[wamp.ID]V // entries whose bucket was occupied
-	n     int
+	buckets  []bucket[V]
+	overflow map[wamp.ID]V // entries whose bucket was occupied
+	n        int
 }
 
-type slot[V any] struct {
+type bucket[V any] struct {
 	id wamp.ID // 0 if the bucket is free
 	v  V
 }
 
-func (t *table[V]) slot(id wamp.ID) *slot[V] { return &t.slots[int(id)&(len(t.slots)-1)] }
+func (t *table[V]) bucketFor(id wamp.ID) *bucket[V] { return &t.buckets[int(id)&(len(t.buckets)-1)] }
 
 func (t *table[V]) put(id wamp.ID, v V) {
-	if 2*t.n >= len(t.slots) && len(t.slots) < mostSlots {
+	if 2*t.n >= len(t.buckets) && len(t.buckets) < maxBuckets {
 		t.grow()
 	}
 	t.n++
-	if s := t.slot(id); s.id == 0 {
-		*s = slot[V]{id, v}
+	if s := t.bucketFor(id); s.id == 0 {
+		*s = bucket[V]{id, v}
 		return
 	}
-	if t.rest == nil {
-		t.rest = map[wamp.ID]V{}
+	if t.overflow == nil {
+		t.overflow = map[wamp.ID]V{}
 	}
-	t.rest[id] = v
+	t.overflow[id] = v
 }
 
 func (t *table[V]) grow() {
-	old, rest := t.slots, t.rest
-	t.slots, t.rest, t.n = make([]slot[V], max(leastSlots, 2*len(old))), nil, 0
+	old, rest := t.buckets, t.overflow
+	t.buckets, t.overflow, t.n = make([]bucket[V], max(minBuckets, 2*len(old))), nil, 0
 	for i := range old {
 		if old[i].id != 0 {
 			t.put(old[i].id, old[i].v)
@@ -58,10 +58,10 @@ func (t *table[V]) get(id wamp.ID) (v V, ok bool) {
 	if t.n == 0 || id == 0 {
 		return v, false
 	}
-	if s := t.slot(id); s.id == id {
+	if s := t.bucketFor(id); s.id == id {
 		return s.v, true
 	}
-	v, ok = t.rest[id]
+	v, ok = t.overflow[id]
 	return v, ok
 }
 
@@ -71,10 +71,10 @@ func (t *table[V]) take(id wamp.ID) (v V, ok bool) {
 		return v, false
 	}
 	t.n--
-	if s := t.slot(id); s.id == id {
-		*s = slot[V]{}
+	if s := t.bucketFor(id); s.id == id {
+		*s = bucket[V]{}
 	} else {
-		delete(t.rest, id)
+		delete(t.overflow, id)
 	}
 	return v, true
 }
@@ -86,12 +86,12 @@ func (t *table[V]) all(yield func(V) bool) {
 
 // entries yields the values with their ids, in no order.
 func (t *table[V]) entries(yield func(wamp.ID, V) bool) {
-	for i := range t.slots {
-		if t.slots[i].id != 0 && !yield(t.slots[i].id, t.slots[i].v) {
+	for i := range t.buckets {
+		if t.buckets[i].id != 0 && !yield(t.buckets[i].id, t.buckets[i].v) {
 			return
 		}
 	}
-	for id, v := range t.rest {
+	for id, v := range t.overflow {
 		if !yield(id, v) {
 			return
 		}
@@ -99,7 +99,7 @@ func (t *table[V]) entries(yield func(wamp.ID, V) bool) {
 }
 
 // takeAll empties the table and returns its values.
-func (t *table[V]) empty() []V {
+func (t *table[V]) takeAll() []V {
 	all := slices.Collect(t.all)
 	*t = table[V]{}
 	return all

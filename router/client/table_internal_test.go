@@ -34,7 +34,7 @@ func TestTable(t *testing.T) {
 				}
 			},
 			"empty": func(*rapid.T) {
-				if all := table.empty(); len(all) != len(model) {
+				if all := table.takeAll(); len(all) != len(model) {
 					t.Fatalf("%d of %d were there", len(all), len(model))
 				}
 				clear(model)

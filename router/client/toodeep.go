@@ -23,7 +23,7 @@ func (s *session) handleUndecoded(m *wamp.Message, cause error) (reads bool, err
 		s.dropEvent(m.ID, cause)
 		return true, nil
 	case wamp.Result:
-		if progressing(m) || m.Dict.Raw == nil { // if the details did not decode, the result may be progressive
+		if isProgressive(m) || m.Dict.Raw == nil { // if the details did not decode, the result may be progressive
 			s.cancel(m.Request)
 		}
 		// Fail the call with the error that a router sends for a result that is nested too deeply.
@@ -39,8 +39,8 @@ func (s *session) dropEvent(subscription wamp.ID, cause error) {
 	s.mu.Unlock()
 	for _, sub := range subs {
 		slog.Warn("dropping a WAMP event that cannot be read", "topic", sub.uri, "error", cause)
-		sub.queue.Lock()
+		sub.queueMu.Lock()
 		sub.queueGap()
-		sub.queue.Unlock()
+		sub.queueMu.Unlock()
 	}
 }

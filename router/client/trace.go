@@ -45,16 +45,16 @@ func (e *Event) Context() context.Context {
 }
 
 // startSending begins the span of a request, and adds its trace context to the options. The client must have a Tracer.
-func (c *Client) startSending(ctx context.Context, operation Operation, what *content) (end func(error)) {
+func (c *Client) startSending(ctx context.Context, operation Operation, body *content) (end func(error)) {
 	operation.Address = c.routerAddress()
 	trace, end := c.cfg.Tracer.StartSending(ctx, operation)
-	what.options = trace.addTo(what.options)
+	body.options = trace.addTo(body.options)
 	return end
 }
 
 // routerAddress returns the address of the router that gets a new request, or "" while that is not known.
 func (c *Client) routerAddress() string {
-	if s := c.live.Load(); s != nil {
+	if s := c.current.Load(); s != nil {
 		return s.Address
 	}
 	if len(c.cfg.Addresses) == 1 {

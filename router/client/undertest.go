@@ -33,7 +33,7 @@ func (s *Service) attach(dial inside.Dial) (inside.Service, error) {
 	cfg.NetDial = dial
 	cfg.Login = nil
 	cfg.HeaderFunc = nil
-	s.invalid = nil // errors in the environment's connection settings no longer matter
+	s.configErr = nil // errors in the environment's connection settings no longer matter
 	attached := &underTest{service: s, jobs: s.jobs}
 	s.jobs = nil
 	return attached, nil
@@ -44,7 +44,7 @@ func (u *underTest) RunJobs(wanted, valid context.Context, term uint64) error {
 	var running sync.WaitGroup
 	for i, j := range u.jobs {
 		running.Go(func() {
-			err := j.recovering(wanted, &Lease{Term: term, valid: valid})
+			err := j.runRecovering(wanted, &Lease{Term: term, valid: valid})
 			if wanted.Err() == nil || !errors.Is(err, context.Canceled) {
 				failures[i] = err
 			}
@@ -55,7 +55,7 @@ func (u *underTest) RunJobs(wanted, valid context.Context, term uint64) error {
 }
 
 func (u *underTest) Reads(topic string) bool {
-	for key := range u.service.readings.Range {
+	for key := range u.service.eventReaders.Range {
 		if key.(*Subscription).uri == topic {
 			return true
 		}
@@ -65,12 +65,12 @@ func (u *underTest) Reads(topic string) bool {
 
 func (u *underTest) Idle(ctx context.Context) bool {
 	clients := []*Client{u.service.client}
-	for key := range u.service.readings.Range {
+	for key := range u.service.eventReaders.Range {
 		clients = append(clients, key.(*Subscription).c)
 	}
 	for _, c := range clients {
 		// Use an invalid UNSUBSCRIBE as a barrier: its ERROR arrives after all events that the router has already sent.
-		_, _ = c.ask(ctx, order{what: wamp.Unsubscribe, id: wamp.MaxID}, &content{}, nil)
+		_, _ = c.roundTrip(ctx, requestHead{msgType: wamp.Unsubscribe, id: wamp.MaxID}, &content{}, nil)
 		if !c.hasHandledEvents() {
 			return false
 		}
@@ -80,7 +80,7 @@ func (u *underTest) Idle(ctx context.Context) bool {
 
 // hasHandledEvents reports whether no event waits for a handler or is being handled.
 func (c *Client) hasHandledEvents() bool {
-	s := c.live.Load()
+	s := c.current.Load()
 	if s == nil {
 		return true
 	}

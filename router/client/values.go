@@ -14,7 +14,7 @@ import (
 var errTooDeep = errors.New("value is cyclic or nested too deeply")
 
 // isEncodable reports whether package wamp can encode v without conversion. depth is the number of containers around v.
-func plain(v any, depth int) bool {
+func isEncodable(v any, depth int) bool {
 	if depth > wamp.MaxDepth {
 		return false
 	}
@@ -24,14 +24,14 @@ func plain(v any, depth int) bool {
 		return true
 	case []any:
 		for _, e := range v {
-			if !plain(e, depth+1) {
+			if !isEncodable(e, depth+1) {
 				return false
 			}
 		}
 		return true
 	case map[string]any:
 		for _, e := range v {
-			if !plain(e, depth+1) {
+			if !isEncodable(e, depth+1) {
 				return false
 			}
 		}
@@ -42,15 +42,15 @@ func plain(v any, depth int) bool {
 
 // toEncodable converts v to a value that package wamp can encode. Slices and maps are converted element by element, so that
 // a []byte stays binary whatever the other elements are. Everything else goes through encoding/json.
-func native(v any, depth int) (_ any, err error) {
+func toEncodable(v any, depth int) (_ any, err error) {
 	if depth > wamp.MaxDepth {
 		return nil, errTooDeep
 	}
-	if plain(v, depth) {
+	if isEncodable(v, depth) {
 		return v, nil
 	}
 	switch r := reflect.ValueOf(v); {
-	case !container(r.Type()) || !container(r.Type().Elem()) && r.Type().Elem().Kind() != reflect.Interface || r.IsNil():
+	case !isContainer(r.Type()) || !isContainer(r.Type().Elem()) && r.Type().Elem().Kind() != reflect.Interface || r.IsNil():
 		text, err := json.Marshal(v)
 		if err != nil {
 			return nil, fmt.Errorf("a value of type %T: %w", v, err)
@@ -62,7 +62,7 @@ func native(v any, depth int) (_ any, err error) {
 	case r.Kind() == reflect.Slice:
 		list := make([]any, r.Len())
 		for i := range list {
-			if list[i], err = native(r.Index(i).Interface(), depth+1); err != nil {
+			if list[i], err = toEncodable(r.Index(i).Interface(), depth+1); err != nil {
 				return nil, err
 			}
 		}
@@ -70,7 +70,7 @@ func native(v any, depth int) (_ any, err error) {
 	default:
 		dict := make(map[string]any, r.Len())
 		for key, e := range r.Seq2() {
-			if dict[key.String()], err = native(e.Interface(), depth+1); err != nil {
+			if dict[key.String()], err = toEncodable(e.Interface(), depth+1); err != nil {
 				return nil, err
 			}
 		}
@@ -78,8 +78,8 @@ func native(v any, depth int) (_ any, err error) {
 	}
 }
 
-// container reports whether t is a slice, or a map with string keys, that has no encoding of its own.
-func container(t reflect.Type) bool {
+// isContainer reports whether t is a slice, or a map with string keys, that has no encoding of its own.
+func isContainer(t reflect.Type) bool {
 	if t.Kind() != reflect.Slice && (t.Kind() != reflect.Map || t.Key().Kind() != reflect.String) {
 		return false
 	}

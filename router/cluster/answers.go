@@ -15,7 +15,7 @@ const (
 	callbacksPerWrite = 256
 	// maxInlineFlushes is the maximum number of connections that the callback goroutine flushes itself, instead of starting
 	// a goroutine. Flushing delays later callbacks, which may announce a term or a lease.
-	fewConnections = 16
+	maxInlineFlushes = 16
 )
 
 // AnswerVia returns the backlog.Via that batches the writes of answers to Register and Subscribe. Only the done functions of
@@ -36,7 +36,7 @@ func (n *Node) runCallbacks(callbacks []func()) {
 // callback that may block.
 func (n *Node) writeAnswers() {
 	connections := n.answers.LeaveLoop(nil)
-	if len(connections) <= fewConnections {
+	if len(connections) <= maxInlineFlushes {
 		writeTo(connections)
 		return
 	}

@@ -30,11 +30,11 @@ func TestCallbacksDoNotWaitForTheWritesOfManyAnswers(t *testing.T) {
 			written++
 		})
 		answer := func() { n.answers.Promise(connection) }
-		n.runCallbacks(slices.Repeat([]func(){answer}, fewConnections+1)) // the bubble deadlocks if this waits
+		n.runCallbacks(slices.Repeat([]func(){answer}, maxInlineFlushes+1)) // the bubble deadlocks if this waits
 		close(slow)
 		n.wg.Wait()
-		if written != fewConnections+1 {
-			t.Errorf("%d of %d connections were written to", written, fewConnections+1)
+		if written != maxInlineFlushes+1 {
+			t.Errorf("%d of %d connections were written to", written, maxInlineFlushes+1)
 		}
 	})
 }

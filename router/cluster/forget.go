@@ -20,7 +20,7 @@ func (n *Node) ForgetRealm(name string) {
 // ForgetMembers drops the references to members that have been gone since its previous call. It must be called by one
 // goroutine.
 func (n *Node) ForgetMembers() {
-	n.calls.ForgetQuestions()
+	n.calls.ExpireOwnerLookups()
 	before := n.goneMembers
 	n.goneMembers = map[*registry.Member]bool{}
 	for _, m := range n.table.AllMembers() {

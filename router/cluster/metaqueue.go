@@ -14,8 +14,8 @@ import (
 // realms take turns, and within a realm an event for a new active callee overtakes the others once it has waited too long.
 
 const (
-	// metaTurn is how long the events of one realm are published before those of the next.
-	metaTurn = time.Millisecond
+	// realmTimeSlice is how long the events of one realm are published before those of the next.
+	realmTimeSlice = time.Millisecond
 	// maxActivationDelay is how long the meta event for a new active callee waits behind other meta events before it
 	// overtakes them.
 	maxActivationDelay = 50 * time.Millisecond
@@ -151,7 +151,7 @@ func (q *metaQueue) next(item *metaItem, turn *time.Time) bool {
 	for len(q.order) > 0 {
 		realm := q.order[0]
 		empty := realm.others.len()+realm.activations.len() == 0
-		if !empty && (len(q.order) == 1 || time.Since(*turn) < metaTurn) {
+		if !empty && (len(q.order) == 1 || time.Since(*turn) < realmTimeSlice) {
 			*item = realm.pop()
 			return true
 		}

@@ -5,8 +5,8 @@ import (
 )
 
 var (
-	errClear = errors.New("gossip and links have not been encrypted since this router started: restart it to use keys")
-	errNoKey = errors.New("gossip and links stay encrypted until this router restarts: keep at least one key")
+	errNotEncrypted = errors.New("gossip and links have not been encrypted since this router started: restart it to use keys")
+	errNoKey        = errors.New("gossip and links stay encrypted until this router restarts: keep at least one key")
 )
 
 // SetKeys replaces the keys of gossip and links without a restart. The first key encrypts from now
@@ -21,7 +21,7 @@ func (n *Node) SetKeys(keys [][]byte) error {
 	case n.keys == nil && len(keys) == 0:
 		return nil
 	case n.keys == nil:
-		return errClear
+		return errNotEncrypted
 	case len(keys) == 0:
 		return errNoKey
 	}

@@ -14,7 +14,7 @@ func TestKeysThatCannotBeTaken(t *testing.T) {
 	t.Parallel()
 	used, other, third := []byte("0123456789abcdef"), []byte("fedcba9876543210fedcba9876543210"), []byte("a third key here")
 	clear := startNodes(t, 1)[0]
-	if err := clear.SetKeys([][]byte{other}); !errors.Is(err, errClear) {
+	if err := clear.SetKeys([][]byte{other}); !errors.Is(err, errNotEncrypted) {
 		t.Errorf("a replica in the clear takes a key: %v", err)
 	}
 	if err := clear.SetKeys(nil); err != nil || clear.Keys() != nil {

@@ -7,6 +7,6 @@ import (
 
 // Packages registry and events find these interfaces by type assertion.
 var _ interface {
-	contract.PatientLink
+	contract.GracePeriodLink
 	events.Carrier
 } = (*nodeLink)(nil)

@@ -46,11 +46,11 @@ func (r *Realm) AwaitDelivery(topic string, calls bool) {
 	ctx, cancel := context.WithTimeout(n.ctx, barrier.Wait)
 	defer cancel()
 	events.AwaitQueued(ctx, r.name, to)
-	there := make(chan struct{})
-	here := make(chan struct{})
-	n.barriers.Send(to, conditions, func() { close(there) })
-	n.afterSubscribed(func() { close(here) })
-	for _, done := range []chan struct{}{there, here} {
+	remoteDone := make(chan struct{})
+	localDone := make(chan struct{})
+	n.barriers.Send(to, conditions, func() { close(remoteDone) })
+	n.afterSubscribed(func() { close(localDone) })
+	for _, done := range []chan struct{}{remoteDone, localDone} {
 		select {
 		case <-done:
 		case <-ctx.Done():

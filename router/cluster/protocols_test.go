@@ -40,7 +40,7 @@ func startSpeaking(t *testing.T, net *memnet.Net, number int, p member.Versions)
 	log := &logged{}
 	n, err := Start(Config{
 		Cluster: "bubble", Replica: fmt.Sprintf("r%d", number), Logger: slog.New(slog.NewTextHandler(log, nil)),
-		Host: silentHost{}, Fabric: net.Host(ip), speaks: p,
+		Host: silentHost{}, Fabric: net.Host(ip), versions: p,
 		Network: &Network{
 			Gossip: fmt.Sprintf("0.0.0.0:%d", memnet.GossipPort), Links: fmt.Sprintf("0.0.0.0:%d", memnet.LinksPort),
 			Advertise: ip, Join: []string{memnet.RoutersName},

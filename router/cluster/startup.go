@@ -35,21 +35,21 @@ func (n *Node) Lookup() membership.Lookup {
 // behind the membership events, so that it considers all members found so far.
 func (n *Node) waitToServe() {
 	start := time.Now()
-	said := ""
-	saidAt := start
+	loggedReason := ""
+	loggedAt := start
 	for !n.gossip.Search.Serving() {
 		state := n.gossip.Search.Findings()
-		look := membership.Event{Findings: &state, Done: make(chan struct{})}
-		n.gossip.Deliver(look)
+		check := membership.Event{Findings: &state, Done: make(chan struct{})}
+		n.gossip.Deliver(check)
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-look.Done:
+		case <-check.Done:
 		}
 		why := n.gossip.Search.Waiting()
-		if why != "" && why != said && time.Since(saidAt) >= waitingLogInterval {
-			said = why
-			saidAt = time.Now()
+		if why != "" && why != loggedReason && time.Since(loggedAt) >= waitingLogInterval {
+			loggedReason = why
+			loggedAt = time.Now()
 			n.logger.Info("this router does not serve yet", "waiting", why)
 		}
 		pause := tickInterval

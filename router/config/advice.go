@@ -13,7 +13,7 @@ import (
 )
 
 // userDocument is a decoded resource from a user's manifest, with its file and YAML node for error messages.
-type declared struct {
+type userDocument struct {
 	path   string
 	doc    *yaml.Node
 	object any
@@ -21,24 +21,24 @@ type declared struct {
 
 // recordUserDocument keeps a resource for the checks that run after all files are read. It skips the operator's snapshot
 // files, whose line numbers mean nothing to users.
-func (p *parser) remember(f file, doc *yaml.Node, object any) {
-	if !f.operator {
-		p.declared = append(p.declared, declared{f.path, doc, object})
+func (p *parser) recordUserDocument(f file, doc *yaml.Node, object any) {
+	if !f.fromOperator {
+		p.userDocuments = append(p.userDocuments, userDocument{f.path, doc, object})
 	}
 }
 
 // addAdvice adds warnings about valid fields that do not have the effect that their author probably
 // expects.
-func (d *Documents) addAdvice(from declared) {
-	say := func(field, format string, args ...any) {
+func (d *Documents) addAdvice(from userDocument) {
+	warn := func(field, format string, args ...any) {
 		d.advice = append(d.advice, fmt.Sprintf("%s:%d: %s: %s", from.path, lineOf(from.doc, field), field, fmt.Sprintf(format, args...)))
 	}
 	pattern := func(field, match, uri string) {
 		if text := ownuris.StarWarning(match, uri); text != "" {
-			say(field, "%s", text)
+			warn(field, "%s", text)
 		}
 	}
-	d.adviseOnCluster(from.object, say)
+	d.adviseOnCluster(from.object, warn)
 	switch o := from.object.(type) {
 	case *v1alpha1.WampProcedure:
 		pattern("spec.uri", string(o.Spec.Match), o.Spec.URI)
@@ -49,7 +49,7 @@ func (d *Documents) addAdvice(from declared) {
 	case *v1alpha1.WampRealm:
 		for _, found := range slices.Concat(ownuris.PatternWarnings(&o.Spec), ownuris.Warnings(&o.Spec)) {
 			if !found.Uncertain { // "wamp-router check" prints uncertain findings as notes
-				say(found.Field, "%s", found.Text)
+				warn(found.Field, "%s", found.Text)
 			}
 		}
 		for i := range o.Spec.Principals {
@@ -59,7 +59,7 @@ func (d *Documents) addAdvice(from declared) {
 			}
 			secret, _ := d.Secret(o.Namespace, c.SecretRef.Name)
 			if value := strings.TrimSpace(string(secret[c.SecretRef.Key])); value != "" && !auth.Derived(value, int(c.Salted.KeyLength)) {
-				say(fmt.Sprintf("spec.principals[%d].wampcra", i),
+				warn(fmt.Sprintf("spec.principals[%d].wampcra", i),
 					"with salted, the key %s of the Secret %s has to be the derived key, %d bytes in base64, and is something else, perhaps the password: make it with wamp-router credential wampcra %s, or leave salted out",
 					c.SecretRef.Key, c.SecretRef.Name, c.Salted.KeyLength, o.Spec.Principals[i].AuthID)
 			}

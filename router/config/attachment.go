@@ -6,7 +6,7 @@ import (
 
 // adviseOnCluster calls warn for each mismatch between object and the loaded WampCluster that would leave the object not
 // Ready in Kubernetes, such as a wrong clusterRef. A router serves the object regardless.
-func (d *Documents) adviseOnCluster(object any, say func(field, format string, args ...any)) {
+func (d *Documents) adviseOnCluster(object any, warn func(field, format string, args ...any)) {
 	var ref v1alpha1.ClusterReference
 	var namespace string
 	exclusive := false
@@ -29,7 +29,7 @@ func (d *Documents) adviseOnCluster(object any, say func(field, format string, a
 	if cluster == nil {
 		if len(d.Realms) > 0 && ref.Name != d.Realms[0].Spec.ClusterRef.Name {
 			first := d.Realms[0]
-			say("spec.clusterRef", "%s is not %s, the WampCluster of WampRealm %s", ref.Name, first.Spec.ClusterRef.Name, first.Name)
+			warn("spec.clusterRef", "%s is not %s, the WampCluster of WampRealm %s", ref.Name, first.Spec.ClusterRef.Name, first.Name)
 		}
 		return
 	}
@@ -38,13 +38,13 @@ func (d *Documents) adviseOnCluster(object any, say func(field, format string, a
 	from := cluster.Spec.AllowedNamespaces.From
 	switch key := ref.Key(namespace); {
 	case key.Name != cluster.Name:
-		say("spec.clusterRef", "there is no WampCluster %s among the documents; did you mean %s?", key.Name, cluster.Name)
+		warn("spec.clusterRef", "there is no WampCluster %s among the documents; did you mean %s?", key.Name, cluster.Name)
 	case differ(key.Namespace, cluster.Namespace):
-		say("spec.clusterRef", "the WampCluster %s is in the namespace %s, not in %s: set clusterRef.namespace", cluster.Name, cluster.Namespace, key.Namespace)
+		warn("spec.clusterRef", "the WampCluster %s is in the namespace %s, not in %s: set clusterRef.namespace", cluster.Name, cluster.Namespace, key.Namespace)
 	case differ(namespace, cluster.Namespace) && (from == "" || from == v1alpha1.NamespacesFromSame):
-		say("metadata.namespace", "the WampCluster %s does not allow the namespace %s: set its spec.allowedNamespaces", cluster.Name, namespace)
+		warn("metadata.namespace", "the WampCluster %s does not allow the namespace %s: set its spec.allowedNamespaces", cluster.Name, namespace)
 	}
 	if exclusive && d.PartitionPolicy() != v1alpha1.PartitionMajority {
-		say("spec.failover.exclusive", "exclusive does not hold in a split: set partitionPolicy: Majority in the WampCluster %s", cluster.Name)
+		warn("spec.failover.exclusive", "exclusive does not hold in a split: set partitionPolicy: Majority in the WampCluster %s", cluster.Name)
 	}
 }

@@ -55,49 +55,49 @@ func (d *Documents) Warnings() (warnings []string) {
 		warnings = append(warnings, refused.Error())
 	}
 	warnings = append(warnings, d.advice...)
-	look := func(where, match, uri string) {
-		if err := checkVisible(match, uri); err != nil {
+	warnOfURI := func(where, match, uri string) {
+		if err := checkURI(match, uri); err != nil {
 			warnings = append(warnings, fmt.Sprintf("%s: %v; routers refuse such URIs from clients", where, err))
 		}
 	}
 	served := map[string]bool{}
 	for _, r := range d.Realms {
 		served[r.Spec.Realm] = true
-		look("realm "+r.Name, "", r.Spec.Realm)
+		warnOfURI("realm "+r.Name, "", r.Spec.Realm)
 		if s := &r.Spec; s.Anonymous == nil && len(s.Principals) == 0 && len(s.Tokens) == 0 && len(s.Authenticators) == 0 {
 			warnings = append(warnings, fmt.Sprintf(
 				"nobody can join realm %s: write anonymous: {role: …}, for clients that do not say who they are, principals, tokens or authenticators", s.Realm))
 		}
 		for i := range r.Spec.Roles {
 			for _, p := range r.Spec.Roles[i].Permissions {
-				look(fmt.Sprintf("role %s of realm %s", r.Spec.Roles[i].Name, r.Spec.Realm), string(p.Match), p.URI)
+				warnOfURI(fmt.Sprintf("role %s of realm %s", r.Spec.Roles[i].Name, r.Spec.Realm), string(p.Match), p.URI)
 			}
 		}
 		for _, w := range r.Spec.Webhooks {
-			look(fmt.Sprintf("webhook %s of realm %s", w.Name, r.Spec.Realm), string(w.Match), w.URI)
+			warnOfURI(fmt.Sprintf("webhook %s of realm %s", w.Name, r.Spec.Realm), string(w.Match), w.URI)
 		}
 		for _, h := range r.Spec.EventHistory {
-			look("eventHistory of realm "+r.Spec.Realm, string(h.Match), h.URI)
+			warnOfURI("eventHistory of realm "+r.Spec.Realm, string(h.Match), h.URI)
 		}
 	}
 	for _, r := range d.Realms {
-		asks := func(what, procedure, realm string) {
+		warnOfMissingRealm := func(what, procedure, realm string) {
 			if realm != "" && !served[realm] {
 				warnings = append(warnings, fmt.Sprintf("no WampRealm among the documents has the realm %s: nobody can register %s, the %s of realm %s",
 					realm, procedure, what, r.Spec.Realm))
 			}
 		}
 		for i := range r.Spec.Authenticators {
-			asks("authenticator", r.Spec.Authenticators[i].Procedure, r.Spec.Authenticators[i].Realm)
+			warnOfMissingRealm("authenticator", r.Spec.Authenticators[i].Procedure, r.Spec.Authenticators[i].Realm)
 		}
 		for i := range r.Spec.Roles {
 			if a := r.Spec.Roles[i].Authorizer; a != nil {
-				asks("authorizer", a.Procedure, a.Realm)
+				warnOfMissingRealm("authorizer", a.Procedure, a.Realm)
 			}
 		}
 	}
 	for _, p := range d.Procedures {
-		look("procedure "+p.Name, string(p.Spec.Match), p.Spec.URI)
+		warnOfURI("procedure "+p.Name, string(p.Spec.Match), p.Spec.URI)
 		if !served[p.Spec.Realm] {
 			served[p.Spec.Realm] = true // warn only once for each missing realm
 			warnings = append(warnings, fmt.Sprintf("no WampRealm among the documents has the realm %s: nobody can register procedure %s and others of it", p.Spec.Realm, p.Name))
@@ -105,7 +105,7 @@ func (d *Documents) Warnings() (warnings []string) {
 	}
 	for _, s := range d.Services {
 		for _, entry := range s.Spec.Procedures {
-			look("service "+s.Name, string(entry.Match), entry.URI)
+			warnOfURI("service "+s.Name, string(entry.Match), entry.URI)
 		}
 		if !served[s.Spec.Realm] {
 			warnings = append(warnings, fmt.Sprintf("no WampRealm among the documents has the realm %s: nobody can register the procedures of service %s", s.Spec.Realm, s.Name))
@@ -116,7 +116,7 @@ func (d *Documents) Warnings() (warnings []string) {
 
 // checkURI returns an error for a URI that the CRD schema allows but routers refuse, such as one with white space or
 // invisible characters.
-func checkVisible(match, uri string) error {
+func checkURI(match, uri string) error {
 	how, err := wamp.ParseMatch(match)
 	if err != nil || uri == "" { // an empty prefix is valid, and matches all URIs
 		return err

@@ -25,8 +25,8 @@ func decode(file string, doc *yaml.Node, into any) []*Problem {
 func decodeKnown(file string, doc *yaml.Node, into any, unknown func(path string)) []*Problem {
 	d := &decoder{file: file, unknown: unknown}
 	value := d.value(doc, reflect.TypeOf(into).Elem(), "")
-	if len(d.found) > 0 {
-		return d.found
+	if len(d.problems) > 0 {
+		return d.problems
 	}
 	raw, err := json.Marshal(value)
 	if err == nil {
@@ -35,15 +35,15 @@ func decodeKnown(file string, doc *yaml.Node, into any, unknown func(path string
 	if err != nil {
 		d.problem(doc, "", "%v", err)
 	}
-	return d.found
+	return d.problems
 }
 
 // decoder checks a YAML document against a Go type, and converts it to a value that can be marshaled as JSON.
 type decoder struct {
-	file    string
-	unknown func(path string)
-	found   []*Problem
-	nodes   int
+	file     string
+	unknown  func(path string)
+	problems []*Problem
+	nodes    int
 	// expanding is the stack of YAML anchors whose aliases are being expanded. It detects cycles.
 	expanding []*yaml.Node
 	// rounded holds a warning for each fraction that was truncated to an integer. These are not errors, because routers
@@ -52,7 +52,7 @@ type decoder struct {
 }
 
 func (d *decoder) problem(n *yaml.Node, path, format string, args ...any) {
-	d.found = append(d.found, &Problem{File: d.file, Line: n.Line, Path: path, Message: fmt.Sprintf(format, args...)})
+	d.problems = append(d.problems, &Problem{File: d.file, Line: n.Line, Path: path, Message: fmt.Sprintf(format, args...)})
 }
 
 var unmarshaler = reflect.TypeFor[json.Unmarshaler]()
@@ -77,7 +77,7 @@ func (d *decoder) value(n *yaml.Node, t reflect.Type, path string) any {
 		t = t.Elem()
 	}
 	if reflect.PointerTo(t).Implements(unmarshaler) {
-		return d.special(n, t, path)
+		return d.customType(n, t, path)
 	}
 	switch t.Kind() {
 	case reflect.Struct:
@@ -87,7 +87,7 @@ func (d *decoder) value(n *yaml.Node, t reflect.Type, path string) any {
 	case reflect.Slice:
 		return d.list(n, t, path)
 	case reflect.Interface:
-		return d.anything(n, path)
+		return d.untyped(n, path)
 	default:
 		return d.scalar(n, t, path)
 	}
@@ -108,7 +108,7 @@ func (d *decoder) alias(n *yaml.Node, t reflect.Type, path string) any {
 
 func (d *decoder) structure(n *yaml.Node, t reflect.Type, path string) any {
 	if n.Kind != yaml.MappingNode {
-		d.problem(n, path, "this must be a map with some of the fields %s, not %s", list(fieldNames(t)), kindOf(n))
+		d.problem(n, path, "this must be a map with some of the fields %s, not %s", joinNames(fieldNames(t)), kindOf(n))
 		return nil
 	}
 	known := fields(t)
@@ -220,8 +220,8 @@ func (d *decoder) noteFraction(n *yaml.Node, read reflect.Value, path string) {
 }
 
 // customType decodes a value whose type implements json.Unmarshaler, such as a duration or a time.
-func (d *decoder) special(n *yaml.Node, t reflect.Type, path string) any {
-	value := d.anything(n, path)
+func (d *decoder) customType(n *yaml.Node, t reflect.Type, path string) any {
+	value := d.untyped(n, path)
 	raw, err := json.Marshal(value)
 	if err == nil {
 		err = json.Unmarshal(raw, reflect.New(t).Interface())
@@ -236,7 +236,7 @@ func (d *decoder) special(n *yaml.Node, t reflect.Type, path string) any {
 	return value
 }
 
-func (d *decoder) anything(n *yaml.Node, path string) any {
+func (d *decoder) untyped(n *yaml.Node, path string) any {
 	switch n.Kind {
 	case yaml.MappingNode:
 		return d.mapping(n, reflect.TypeFor[map[string]any](), path)

@@ -66,31 +66,31 @@ func ParseDocuments(name string, content []byte) (*Documents, error) {
 }
 
 func parseDocuments(files []file) (*Documents, error) {
-	p := parser{docs: &Documents{Hash: hash(files)}, places: map[string]string{}, refused: map[any]bool{}}
+	p := parser{docs: &Documents{Hash: hash(files)}, locations: map[string]string{}, refused: map[any]bool{}}
 	for _, f := range files {
 		p.file(f)
 	}
-	if len(p.found) > 0 {
-		return nil, problems(p.found)
+	if len(p.problems) > 0 {
+		return nil, joinProblems(p.problems)
 	}
 	p.enforceGrants()
 	p.checkServices()
-	if len(p.found) > 0 {
-		return nil, problems(p.found)
+	if len(p.problems) > 0 {
+		return nil, joinProblems(p.problems)
 	}
-	p.docs.Unknown = p.unknown.sentences()
-	for _, d := range p.declared {
+	p.docs.Unknown = p.unknown.warnings()
+	for _, d := range p.userDocuments {
 		p.docs.addAdvice(d)
 	}
 	return p.docs, nil
 }
 
 type parser struct {
-	docs   *Documents
-	places map[string]string // maps each declared name to its file:line
-	found  []*Problem
+	docs      *Documents
+	locations map[string]string // maps each declared name to its file:line
+	problems  []*Problem
 	// userDocuments holds the resources from users' manifests, for the checks that run after all files are read.
-	declared []declared
+	userDocuments []userDocument
 	// refused is the set of objects that are not served, because their WampRealm does not grant access to their namespace.
 	refused map[any]bool
 	// unknown collects the unsupported fields of procedures and services in the operator's snapshot.
@@ -102,7 +102,7 @@ func (p *parser) file(f file) {
 		p.docs.Ignored = append(p.docs.Ignored, f.path+" is skipped: it has neither kind nor apiVersion")
 		return
 	}
-	if f.operator {
+	if f.fromOperator {
 		f.content = optional.Reveal(f.content)
 	}
 	stream := yaml.NewDecoder(bytes.NewReader(rewriteJSONEscapes(f.content)))
@@ -113,7 +113,7 @@ func (p *parser) file(f file) {
 			return
 		}
 		if err != nil {
-			p.found = append(p.found, syntaxProblem(f.path, f.content, err))
+			p.problems = append(p.problems, syntaxProblem(f.path, f.content, err))
 			return
 		}
 		if body := doc.Content[0]; body.Tag != "!!null" {
@@ -125,10 +125,10 @@ func (p *parser) file(f file) {
 func (p *parser) document(f file, doc *yaml.Node) {
 	path := f.path
 	problem := func(line int, format string, args ...any) {
-		p.found = append(p.found, &Problem{File: path, Line: line, Message: fmt.Sprintf(format, args...)})
+		p.problems = append(p.problems, &Problem{File: path, Line: line, Message: fmt.Sprintf(format, args...)})
 	}
-	kind, line := top(doc, "kind")
-	version, versionLine := top(doc, "apiVersion")
+	kind, line := topLevelField(doc, "kind")
+	version, versionLine := topLevelField(doc, "apiVersion")
 	switch kind {
 	case v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService, v1alpha1.KindWampCluster:
 		if want := v1alpha1.GroupVersion.String(); version != want {
@@ -166,23 +166,23 @@ func (p *parser) document(f file, doc *yaml.Node) {
 	case v1alpha1.KindWampRealm:
 		realm := &v1alpha1.WampRealm{}
 		if p.object(path, doc, realm, nil) {
-			if f.operator {
+			if f.fromOperator {
 				if err := restoreRoles(realm); err != nil {
 					problem(doc.Line, "%v", err)
 					return
 				}
 			}
-			p.unique(path, doc, "realm "+realm.Spec.Realm)
+			p.checkUnique(path, doc, "realm "+realm.Spec.Realm)
 			p.docs.Realms = append(p.docs.Realms, realm)
-			p.remember(f, doc, realm)
+			p.recordUserDocument(f, doc, realm)
 		}
 	case v1alpha1.KindWampProcedure:
 		procedure := &v1alpha1.WampProcedure{}
-		if p.object(path, doc, procedure, p.unknown.of(f, doc)) {
-			p.unique(path, doc, fmt.Sprintf("procedure %s (match %s) of realm %s",
+		if p.object(path, doc, procedure, p.unknown.recorderFor(f, doc)) {
+			p.checkUnique(path, doc, fmt.Sprintf("procedure %s (match %s) of realm %s",
 				procedure.Spec.URI, procedure.Spec.Match, procedure.Spec.Realm))
 			p.docs.Procedures = append(p.docs.Procedures, procedure)
-			p.remember(f, doc, procedure)
+			p.recordUserDocument(f, doc, procedure)
 		}
 	case v1alpha1.KindWampService:
 		p.service(f, doc)
@@ -191,7 +191,7 @@ func (p *parser) document(f file, doc *yaml.Node) {
 		if !p.object(path, doc, cluster, nil) {
 			return
 		}
-		p.unique(path, doc, "the one WampCluster that a router belongs to")
+		p.checkUnique(path, doc, "the one WampCluster that a router belongs to")
 		p.docs.Cluster = cluster
 		rest := cluster.Spec
 		rest.Replicas, rest.PartitionPolicy, rest.Egress = nil, "", nil
@@ -247,30 +247,30 @@ func (p *parser) object(path string, doc *yaml.Node, into interface {
 	Validate() error
 }, unknown func(path string)) bool {
 	if found := decodeKnown(path, doc, into, unknown); len(found) > 0 {
-		p.found = append(p.found, found...)
+		p.problems = append(p.problems, found...)
 		return false
 	}
 	into.Default()
 	if err := into.Validate(); err != nil {
-		p.found = append(p.found, invalid(path, doc, err)...)
+		p.problems = append(p.problems, validationProblems(path, doc, err)...)
 		return false
 	}
 	return true
 }
 
 // checkUnique records where a name is declared. For a duplicate, it adds a problem with both locations.
-func (p *parser) unique(path string, doc *yaml.Node, what string) {
-	if first, twice := p.places[what]; twice {
-		p.found = append(p.found, &Problem{File: path, Line: doc.Line,
+func (p *parser) checkUnique(path string, doc *yaml.Node, what string) {
+	if first, twice := p.locations[what]; twice {
+		p.problems = append(p.problems, &Problem{File: path, Line: doc.Line,
 			Message: fmt.Sprintf("%s is already declared at %s: keep one of the two", what, first)})
 		return
 	}
-	p.places[what] = fmt.Sprintf("%s:%d", path, doc.Line)
+	p.locations[what] = fmt.Sprintf("%s:%d", path, doc.Line)
 }
 
 // topLevelField returns the value and line of a top-level scalar field of doc. If the field is missing, it returns "" and
 // the line of doc.
-func top(doc *yaml.Node, name string) (string, int) {
+func topLevelField(doc *yaml.Node, name string) (string, int) {
 	if doc.Kind == yaml.MappingNode {
 		for i := 0; i+1 < len(doc.Content); i += 2 {
 			if doc.Content[i].Value == name {
@@ -298,7 +298,7 @@ func otherRouter(doc *yaml.Node) string {
 }
 
 // validationProblems converts an error from Validate to Problems, each with the line of its field in doc.
-func invalid(path string, doc *yaml.Node, err error) []*Problem {
+func validationProblems(path string, doc *yaml.Node, err error) []*Problem {
 	errs := []error{err}
 	var all utilerrors.Aggregate
 	if errors.As(err, &all) {
@@ -376,7 +376,7 @@ func syntaxProblem(path string, content []byte, err error) *Problem {
 			break
 		}
 	}
-	if p := unreadableText(path, content); p != nil {
+	if p := encodingProblem(path, content); p != nil {
 		return p
 	}
 	p := &Problem{File: path, Message: "this is not YAML: " + err.Error()}

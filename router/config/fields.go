@@ -48,10 +48,10 @@ func suggest(name string, known []string) string {
 	if best != "" {
 		return "did you mean " + best + "?"
 	}
-	return "known here: " + list(known)
+	return "known here: " + joinNames(known)
 }
 
-func list(names []string) string { return strings.Join(names, ", ") }
+func joinNames(names []string) string { return strings.Join(names, ", ") }
 
 // editDistance returns how many letters must be inserted, deleted or replaced to get from a to b.
 func editDistance(a, b string) int {

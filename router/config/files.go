@@ -22,7 +22,7 @@ type file struct {
 	info    os.FileInfo // nil unless it was read from a file system
 	// fromOperator is true if the file is part of the operator's snapshot. The operator may be of a later release than this
 	// router.
-	operator bool
+	fromOperator bool
 	// unrelated is true if the file belongs to another tool, as compose.yaml does, and is skipped. See LoadProject.
 	unrelated bool
 }

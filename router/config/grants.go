@@ -16,7 +16,7 @@ func (p *parser) enforceGrants() {
 	for _, realm := range p.docs.Realms {
 		realms[realm.Spec.Realm] = realm
 	}
-	for _, d := range p.declared {
+	for _, d := range p.userDocuments {
 		refuse := func(outcome string, err error) {
 			p.docs.Refused++
 			p.docs.Ignored = append(p.docs.Ignored, fmt.Sprintf("%s:%d: %s is %s: %v", d.path, d.doc.Line, nameOf(d.doc), outcome, err))

@@ -19,26 +19,26 @@ import (
 // defaultLimits fills in the defaults of limits and transports.
 func defaultLimits(cfg *v1alpha1.RouterConfiguration) {
 	l := &cfg.Limits
-	size(&l.MessageSize, "16Mi")
-	size(&l.HandshakeSize, "64Ki")
-	number(&l.URILength, 4096)
-	number(&l.URIComponents, 128)
-	size(&l.OutboundSoft, "1Mi")
-	size(&l.OutboundHard, "64Mi")
-	number(&l.Connections, 50_000)
-	number(&l.ConnectionsPerAddress, 0)
-	number(&l.MessagesPerSecond, 0)
-	number(&l.MessageBurst, *l.MessagesPerSecond)
-	number(&l.CallsInFlight, 65_536)
-	size(&l.CallMemory, "32Mi")
-	number(&l.Registrations, 10_000)
-	number(&l.Subscriptions, 10_000)
-	number(&l.SessionsPerPrincipal, 0)
-	duration(&l.HandshakeTimeout, 10*time.Second)
-	duration(&l.WriteTimeout, 10*time.Second)
-	duration(&l.KeepAlive, 30*time.Second)
+	defaultSize(&l.MessageSize, "16Mi")
+	defaultSize(&l.HandshakeSize, "64Ki")
+	defaultNumber(&l.URILength, 4096)
+	defaultNumber(&l.URIComponents, 128)
+	defaultSize(&l.OutboundSoft, "1Mi")
+	defaultSize(&l.OutboundHard, "64Mi")
+	defaultNumber(&l.Connections, 50_000)
+	defaultNumber(&l.ConnectionsPerAddress, 0)
+	defaultNumber(&l.MessagesPerSecond, 0)
+	defaultNumber(&l.MessageBurst, *l.MessagesPerSecond)
+	defaultNumber(&l.CallsInFlight, 65_536)
+	defaultSize(&l.CallMemory, "32Mi")
+	defaultNumber(&l.Registrations, 10_000)
+	defaultNumber(&l.Subscriptions, 10_000)
+	defaultNumber(&l.SessionsPerPrincipal, 0)
+	defaultDuration(&l.HandshakeTimeout, 10*time.Second)
+	defaultDuration(&l.WriteTimeout, 10*time.Second)
+	defaultDuration(&l.KeepAlive, 30*time.Second)
 	if c := cfg.WebSocket.Compression; c != nil {
-		size(&c.MinSize, "256")
+		defaultSize(&c.MinSize, "256")
 		switch {
 		case c.Level == 0 && c.ContextTakeover:
 			c.Level = 6
@@ -47,12 +47,12 @@ func defaultLimits(cfg *v1alpha1.RouterConfiguration) {
 		}
 	}
 	if p := cfg.LongPoll; p != nil {
-		fill(&p.Path, "/longpoll")
-		duration(&p.PollTimeout, 10*time.Second)
-		duration(&p.IdleTimeout, 30*time.Second)
+		defaultString(&p.Path, "/longpoll")
+		defaultDuration(&p.PollTimeout, 10*time.Second)
+		defaultDuration(&p.IdleTimeout, 30*time.Second)
 	}
 	if u := cfg.UnixSocket; u != nil {
-		fill(&u.Mode, "0660")
+		defaultString(&u.Mode, "0660")
 	}
 	if t := cfg.TLS; t != nil && t.ClientAuth == "" {
 		t.ClientAuth = v1alpha1.ClientAuthNone
@@ -62,75 +62,75 @@ func defaultLimits(cfg *v1alpha1.RouterConfiguration) {
 	}
 }
 
-func size(q **resource.Quantity, text string) {
+func defaultSize(q **resource.Quantity, text string) {
 	if *q == nil {
 		value := resource.MustParse(text)
 		*q = &value
 	}
 }
 
-func number(n **int32, value int32) {
+func defaultNumber(n **int32, value int32) {
 	if *n == nil {
 		*n = &value
 	}
 }
 
-func duration(d **metav1.Duration, value time.Duration) {
+func defaultDuration(d **metav1.Duration, value time.Duration) {
 	if *d == nil {
 		*d = &metav1.Duration{Duration: value}
 	}
 }
 
 // validator collects the validation errors of a RouterConfiguration's limits and transports.
-type bounds struct{ errs field.ErrorList }
+type validator struct{ errs field.ErrorList }
 
-func (b *bounds) wrong(path *field.Path, value any, format string, args ...any) {
+func (b *validator) invalid(path *field.Path, value any, format string, args ...any) {
 	b.errs = append(b.errs, field.Invalid(path, value, fmt.Sprintf(format, args...)))
 }
 
-func (b *bounds) size(path *field.Path, q *resource.Quantity, low, high string) {
+func (b *validator) size(path *field.Path, q *resource.Quantity, low, high string) {
 	if l, h := resource.MustParse(low), resource.MustParse(high); q.Cmp(l) < 0 || q.Cmp(h) > 0 {
-		b.wrong(path, q.String(), "must be between %s and %s", low, high)
+		b.invalid(path, q.String(), "must be between %s and %s", low, high)
 	}
 }
 
-func (b *bounds) duration(path *field.Path, d *metav1.Duration, low, high time.Duration) {
+func (b *validator) duration(path *field.Path, d *metav1.Duration, low, high time.Duration) {
 	if d.Duration < low || d.Duration > high {
-		b.wrong(path, d.Duration, "must be a time from %s to %s, for example 10s", short(low), short(high))
+		b.invalid(path, d.Duration, "must be a time from %s to %s, for example 10s", shortDuration(low), shortDuration(high))
 	}
 }
 
 // maxCountLimit is the highest value allowed for a limit on a count, such as limits.connections.
-const most = 10_000_000
+const maxCountLimit = 10_000_000
 
-func (b *bounds) count(path *field.Path, n *int32) {
-	if *n < 0 || *n > most {
-		b.wrong(path, *n, "must be between 0 (no limit) and %d", most)
+func (b *validator) count(path *field.Path, n *int32) {
+	if *n < 0 || *n > maxCountLimit {
+		b.invalid(path, *n, "must be between 0 (no limit) and %d", maxCountLimit)
 	}
 }
 
-func (b *bounds) number(path *field.Path, n *int32, low, high int32) {
+func (b *validator) number(path *field.Path, n *int32, low, high int32) {
 	if *n < low || *n > high {
-		b.wrong(path, *n, "must be between %d and %d", low, high)
+		b.invalid(path, *n, "must be between %d and %d", low, high)
 	}
 }
 
 // maxRoles is the maximum number of entries in limits.rateExempt.roles.
 const maxRoles = 256
 
-func (b *bounds) roles(path *field.Path, roles []v1alpha1.RealmRole) {
+func (b *validator) roles(path *field.Path, roles []v1alpha1.RealmRole) {
 	if len(roles) == 0 || len(roles) > maxRoles {
-		b.wrong(path, len(roles), "must list 1 to %d roles", maxRoles)
+		b.invalid(path, len(roles), "must list 1 to %d roles", maxRoles)
 	}
 	for i, role := range roles {
 		if role.Realm == "" || role.Role == "" {
-			b.wrong(path.Index(i), "", "both realm and role are needed, for example {realm: shop, role: backend}")
+			b.invalid(path.Index(i), "", "both realm and role are needed, for example {realm: shop, role: backend}")
 		}
 	}
 }
 
 // shortDuration formats d without trailing zero units: 5m instead of 5m0s.
-func short(d time.Duration) string {
+func shortDuration(d time.Duration) string {
 	text := d.String()
 	if s, ok := strings.CutSuffix(text, "m0s"); ok {
 		text = s + "m"
@@ -142,7 +142,7 @@ func short(d time.Duration) string {
 }
 
 func validateLimits(l *v1alpha1.RouterLimits) field.ErrorList {
-	var b bounds
+	var b validator
 	path := field.NewPath("limits")
 	b.size(path.Child("messageSize"), l.MessageSize, "1Ki", "16Mi")
 	b.size(path.Child("handshakeSize"), l.HandshakeSize, "1Ki", "16Mi")
@@ -155,10 +155,10 @@ func validateLimits(l *v1alpha1.RouterLimits) field.ErrorList {
 	b.size(path.Child("outboundSoft"), l.OutboundSoft, "4Ki", "1Gi")
 	b.size(path.Child("outboundHard"), l.OutboundHard, "4Ki", "4Gi")
 	if l.OutboundHard.Cmp(*l.OutboundSoft) < 0 {
-		b.wrong(path.Child("outboundHard"), l.OutboundHard.String(), "it must not be below outboundSoft, which is %s", l.OutboundSoft)
+		b.invalid(path.Child("outboundHard"), l.OutboundHard.String(), "it must not be below outboundSoft, which is %s", l.OutboundSoft)
 	}
 	if l.OutboundHard.Cmp(*l.MessageSize) < 0 {
-		b.wrong(path.Child("outboundHard"), l.OutboundHard.String(), "it must not be below messageSize, which is %s", l.MessageSize)
+		b.invalid(path.Child("outboundHard"), l.OutboundHard.String(), "it must not be below messageSize, which is %s", l.MessageSize)
 	}
 	b.count(path.Child("connections"), l.Connections)
 	b.count(path.Child("connectionsPerAddress"), l.ConnectionsPerAddress)
@@ -169,7 +169,7 @@ func validateLimits(l *v1alpha1.RouterLimits) field.ErrorList {
 	b.count(path.Child("subscriptions"), l.Subscriptions)
 	b.count(path.Child("sessionsPerPrincipal"), l.SessionsPerPrincipal)
 	if *l.MessageBurst > 0 && *l.MessagesPerSecond == 0 {
-		b.wrong(path.Child("messageBurst"), *l.MessageBurst, "without messagesPerSecond it limits nothing: write both, or neither")
+		b.invalid(path.Child("messageBurst"), *l.MessageBurst, "without messagesPerSecond it limits nothing: write both, or neither")
 	}
 	if l.RateExempt != nil {
 		b.roles(path.Child("rateExempt", "roles"), l.RateExempt.Roles)
@@ -183,55 +183,55 @@ func validateLimits(l *v1alpha1.RouterLimits) field.ErrorList {
 }
 
 func validateTransports(cfg *v1alpha1.RouterConfiguration) field.ErrorList {
-	var b bounds
+	var b validator
 	if t := cfg.TLS; t != nil {
 		path := field.NewPath("tls")
 		if t.CertFile == "" || t.KeyFile == "" {
-			b.wrong(path, "", "both certFile and keyFile are needed")
+			b.invalid(path, "", "both certFile and keyFile are needed")
 		}
 		switch t.ClientAuth {
 		case v1alpha1.ClientAuthNone:
 		case v1alpha1.ClientAuthRequest, v1alpha1.ClientAuthRequire:
 			if t.ClientCAFile == "" {
-				b.wrong(path.Child("clientAuth"), t.ClientAuth, "clientCAFile is needed too")
+				b.invalid(path.Child("clientAuth"), t.ClientAuth, "clientCAFile is needed too")
 			}
 		default:
-			b.wrong(path.Child("clientAuth"), t.ClientAuth, "write None, Request or Require")
+			b.invalid(path.Child("clientAuth"), t.ClientAuth, "write None, Request or Require")
 		}
 	}
 	if u := cfg.UnixSocket; u != nil {
 		path := field.NewPath("unixSocket")
 		if u.Path == "" {
-			b.wrong(path.Child("path"), u.Path, "must be the path of the socket's file, for example /run/wamp/router.sock")
+			b.invalid(path.Child("path"), u.Path, "must be the path of the socket's file, for example /run/wamp/router.sock")
 		}
 		if _, err := fileMode(u.Mode); err != nil {
-			b.wrong(path.Child("mode"), u.Mode, "must be the mode of the file in octal and in quotes, for example \"0660\"")
+			b.invalid(path.Child("mode"), u.Mode, "must be the mode of the file in octal and in quotes, for example \"0660\"")
 		}
 	}
 	if p := cfg.ProxyProtocol; p != nil {
 		path := field.NewPath("proxyProtocol", "trustedSources")
 		if len(p.TrustedSources) == 0 {
-			b.wrong(path, "", "must list the networks that the load balancers connect from, for example [192.0.2.0/28]")
+			b.invalid(path, "", "must list the networks that the load balancers connect from, for example [192.0.2.0/28]")
 		}
 		b.networks(path, p.TrustedSources)
 	}
 	b.networks(field.NewPath("trustedProxies"), cfg.TrustedProxies)
 	for i, origin := range cfg.WebSocket.AllowedOrigins {
 		if err := transport.CheckOrigins([]string{origin}); err != nil {
-			b.wrong(field.NewPath("webSocket", "allowedOrigins").Index(i), origin, "%s", strings.TrimPrefix(err.Error(), strconv.Quote(origin)+" is "))
+			b.invalid(field.NewPath("webSocket", "allowedOrigins").Index(i), origin, "%s", strings.TrimPrefix(err.Error(), strconv.Quote(origin)+" is "))
 		}
 	}
 	if c := cfg.WebSocket.Compression; c != nil {
 		path := field.NewPath("webSocket", "compression")
 		if c.Level < 1 || c.Level > 9 {
-			b.wrong(path.Child("level"), c.Level, "must be between 1 (fast) and 9 (small)")
+			b.invalid(path.Child("level"), c.Level, "must be between 1 (fast) and 9 (small)")
 		}
 		b.size(path.Child("minSize"), c.MinSize, "1", "16Mi")
 	}
 	if p := cfg.LongPoll; p != nil {
 		path := field.NewPath("longPoll")
 		if !strings.HasPrefix(p.Path, "/") || strings.HasSuffix(p.Path, "/") || p.Path == "/ws" {
-			b.wrong(path.Child("path"), p.Path, "must be a path that begins with a slash and does not end in one, and is not /ws, for example /longpoll")
+			b.invalid(path.Child("path"), p.Path, "must be a path that begins with a slash and does not end in one, and is not /ws, for example /longpoll")
 		}
 		b.duration(path.Child("pollTimeout"), p.PollTimeout, time.Second, 5*time.Minute)
 		b.duration(path.Child("idleTimeout"), p.IdleTimeout, time.Second, time.Hour)
@@ -240,16 +240,16 @@ func validateTransports(cfg *v1alpha1.RouterConfiguration) field.ErrorList {
 }
 
 // networks records an error for each text that is neither a CIDR prefix nor an IP address.
-func (b *bounds) networks(path *field.Path, texts []string) {
+func (b *validator) networks(path *field.Path, texts []string) {
 	for i, text := range texts {
-		if _, err := network(text); err != nil {
-			b.wrong(path.Index(i), text, "must be a network or an address, for example 192.0.2.0/28")
+		if _, err := parseNetwork(text); err != nil {
+			b.invalid(path.Index(i), text, "must be a network or an address, for example 192.0.2.0/28")
 		}
 	}
 }
 
 // parseNetwork parses a CIDR prefix, or a single IP address as a /32 or /128 prefix.
-func network(text string) (netip.Prefix, error) {
+func parseNetwork(text string) (netip.Prefix, error) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		ip = ip.Unmap().WithZone("")
 		return netip.PrefixFrom(ip, ip.BitLen()), nil

@@ -20,7 +20,7 @@ func (p *parser) list(f file, doc *yaml.Node) {
 		}
 	}
 	if len(found) != 1 || found[0].Kind != yaml.SequenceNode {
-		p.found = append(p.found, &Problem{File: f.path, Line: doc.Line, Message: "a List needs one field items with a list of documents"})
+		p.problems = append(p.problems, &Problem{File: f.path, Line: doc.Line, Message: "a List needs one field items with a list of documents"})
 		return
 	}
 	items := found[0].Content

@@ -34,7 +34,7 @@ func misreadIn[T any](path, kind string) []*Problem {
 	if err != nil || yaml.Unmarshal(rewriteJSONEscapes(content), &doc) != nil || len(doc.Content) == 0 {
 		return nil
 	}
-	if written, line := top(doc.Content[0], "kind"); written != kind {
+	if written, line := topLevelField(doc.Content[0], "kind"); written != kind {
 		return []*Problem{{File: path, Line: line, Message: fmt.Sprintf("the kind %s is not %s, so the router runs without a %[2]s", written, kind)}}
 	}
 	d := &decoder{file: path}

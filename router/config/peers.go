@@ -44,22 +44,22 @@ func LoadPeers(path string, unknown func(field string)) (*v1alpha1.RouterPeers, 
 		return nil, &Problem{File: path, Message: "the file is empty: write at least kind: " + v1alpha1.KindRouterPeers}
 	}
 	root := doc.Content[0]
-	switch kind, line := top(root, "kind"); kind {
+	switch kind, line := topLevelField(root, "kind"); kind {
 	case v1alpha1.KindRouterPeers:
 	case "":
 		return nil, &Problem{File: path, Line: line, Message: "a document without kind: write kind: " + v1alpha1.KindRouterPeers}
 	default:
 		return peers, nil // an unrelated manifest that happens to have this file name
 	}
-	if version, line := top(root, "apiVersion"); version != v1alpha1.GroupVersion.String() {
+	if version, line := topLevelField(root, "apiVersion"); version != v1alpha1.GroupVersion.String() {
 		return nil, &Problem{File: path, Line: line, Path: "apiVersion",
 			Message: fmt.Sprintf("%q is not served: write apiVersion: %s", version, v1alpha1.GroupVersion)}
 	}
 	if found := decodeKnown(path, root, peers, unknown); len(found) > 0 {
-		return nil, problems(found)
+		return nil, joinProblems(found)
 	}
 	if err := validatePeers(peers); err != nil {
-		return nil, problems(invalid(path, root, err))
+		return nil, joinProblems(validationProblems(path, root, err))
 	}
 	return peers, nil
 }
@@ -83,7 +83,7 @@ func validatePeers(p *v1alpha1.RouterPeers) error {
 func WatchPeers(ctx context.Context, log *slog.Logger, path string, apply func(*v1alpha1.RouterPeers, error)) {
 	last, failed := &v1alpha1.RouterPeers{}, ""
 	var unknown []string
-	follow(ctx, log, []string{path}, func() {
+	watchFolders(ctx, log, []string{path}, func() {
 		logged := unknown
 		unknown = nil
 		peers, err := LoadPeers(path, func(field string) {

@@ -34,7 +34,7 @@ func (p *Problem) Error() string {
 const maxProblems = 20
 
 // joinProblems joins up to maxProblems problems into one error. It returns nil if there are none.
-func problems(found []*Problem) error {
+func joinProblems(found []*Problem) error {
 	var errs []error
 	for i, p := range found {
 		if i == maxProblems {

@@ -26,7 +26,7 @@ func LoadProject(paths []string) (*Documents, error) {
 // WatchProject is like [Watch], but skips other tools' files as [LoadProject] does.
 func WatchProject(ctx context.Context, log *slog.Logger, paths []string, apply func(*Documents, error)) {
 	w := &watcher{log: log, paths: paths, apply: apply, project: true}
-	follow(ctx, log, paths, w.load)
+	watchFolders(ctx, log, paths, w.load)
 }
 
 // markUnrelated sets file.unrelated for other tools' YAML files, except for files that are listed explicitly in paths.
@@ -45,8 +45,8 @@ func isUnrelated(content []byte) bool {
 		if err := stream.Decode(&doc); err != nil {
 			return documents > 0 && errors.Is(err, io.EOF)
 		}
-		kind, _ := top(doc.Content[0], "kind")
-		version, _ := top(doc.Content[0], "apiVersion")
+		kind, _ := topLevelField(doc.Content[0], "kind")
+		version, _ := topLevelField(doc.Content[0], "apiVersion")
 		if kind != "" || version != "" || otherRouter(doc.Content[0]) != "" {
 			return false
 		}

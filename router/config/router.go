@@ -42,23 +42,23 @@ func LoadRouter(path string) (*v1alpha1.RouterConfiguration, error) {
 		return nil, &Problem{File: path, Message: "the file is empty: write at least kind: " + v1alpha1.KindRouterConfiguration}
 	}
 	root := doc.Content[0]
-	kind, kindLine := top(root, "kind")
+	kind, kindLine := topLevelField(root, "kind")
 	if kind != v1alpha1.KindRouterConfiguration {
 		return nil, &Problem{File: path, Line: kindLine, Path: "kind",
 			Message: fmt.Sprintf("%q is not the configuration of a router: write kind: %s", kind, v1alpha1.KindRouterConfiguration)}
 	}
-	if version, line := top(root, "apiVersion"); version != v1alpha1.GroupVersion.String() {
+	if version, line := topLevelField(root, "apiVersion"); version != v1alpha1.GroupVersion.String() {
 		return nil, &Problem{File: path, Line: line, Path: "apiVersion",
 			Message: fmt.Sprintf("%q is not served: write apiVersion: %s", version, v1alpha1.GroupVersion)}
 	}
 	cfg := &v1alpha1.RouterConfiguration{}
 	if found := decode(path, root, cfg); len(found) > 0 {
-		return nil, problems(found)
+		return nil, joinProblems(found)
 	}
 	DefaultRouter(cfg)
 	resolvePaths(cfg, filepath.Dir(path))
 	if err := validateRouter(cfg); err != nil {
-		return nil, problems(invalid(path, root, err))
+		return nil, joinProblems(validationProblems(path, root, err))
 	}
 	return cfg, nil
 }
@@ -66,24 +66,24 @@ func LoadRouter(path string) (*v1alpha1.RouterConfiguration, error) {
 // DefaultRouter fills in the defaults of a configuration that was not read from a file. It can be
 // called repeatedly.
 func DefaultRouter(cfg *v1alpha1.RouterConfiguration) {
-	fill(&cfg.Listen, DefaultListen)
-	fill(&cfg.Admin.Listen, DefaultAdminListen)
+	defaultString(&cfg.Listen, DefaultListen)
+	defaultString(&cfg.Admin.Listen, DefaultAdminListen)
 	if cfg.DrainTimeout == nil {
 		cfg.DrainTimeout = &metav1.Duration{Duration: DefaultDrainTimeout}
 	}
 	defaultLimits(cfg)
 	if c := cfg.Cluster; c != nil {
-		fill(&c.Gossip, DefaultGossip)
-		fill(&c.Links, DefaultLinks)
-		fill(&c.Replica, os.Getenv("POD_NAME"))
-		fill(&c.Advertise, os.Getenv("POD_IP"))
+		defaultString(&c.Gossip, DefaultGossip)
+		defaultString(&c.Links, DefaultLinks)
+		defaultString(&c.Replica, os.Getenv("POD_NAME"))
+		defaultString(&c.Advertise, os.Getenv("POD_IP"))
 		if c.Replica == "" {
 			c.Replica, _ = os.Hostname()
 		}
 	}
 }
 
-func fill(s *string, value string) {
+func defaultString(s *string, value string) {
 	if *s == "" {
 		*s = value
 	}

@@ -18,7 +18,7 @@ func (d *Documents) NotServedAsWritten() []error { return d.misread }
 // checkSchema validates an otherwise valid resource against its CRD's schema, and records the violations as warnings. It
 // skips the operator's snapshot, whose resources the API server has already validated.
 func (p *parser) checkSchema(f file, kind string, doc *yaml.Node) {
-	if f.operator || len(p.found) > 0 {
+	if f.fromOperator || len(p.problems) > 0 {
 		return
 	}
 	for _, v := range schemas.Check(kind, doc) {

@@ -96,7 +96,7 @@ func (p *parser) secret(path string, doc *yaml.Node) {
 		found = append(found, &Problem{File: path, Line: doc.Line, Path: "metadata.name", Message: "write a name for the Secret"})
 	}
 	if len(found) > 0 {
-		p.found = append(p.found, found...)
+		p.problems = append(p.problems, found...)
 		return
 	}
 	name := types.NamespacedName{Namespace: s.Namespace, Name: s.Name}
@@ -104,7 +104,7 @@ func (p *parser) secret(path string, doc *yaml.Node) {
 	if s.Namespace != "" {
 		what = "Secret " + name.String()
 	}
-	p.unique(path, doc, what)
+	p.checkUnique(path, doc, what)
 	if p.docs.secrets == nil {
 		p.docs.secrets = map[types.NamespacedName]map[string][]byte{}
 	}

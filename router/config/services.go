@@ -12,12 +12,12 @@ import (
 // service decodes and validates a WampService manifest, and adds it to p.docs.
 func (p *parser) service(f file, doc *yaml.Node) {
 	service := &v1alpha1.WampService{}
-	if !p.object(f.path, doc, service, p.unknown.of(f, doc)) {
+	if !p.object(f.path, doc, service, p.unknown.recorderFor(f, doc)) {
 		return
 	}
-	p.unique(f.path, doc, "service "+service.ID())
+	p.checkUnique(f.path, doc, "service "+service.ID())
 	p.docs.Services = append(p.docs.Services, service)
-	p.remember(f, doc, service)
+	p.recordUserDocument(f, doc, service)
 }
 
 // checkServices adds a problem for each conflict among the WampServices and WampProcedures in users' manifests, located at
@@ -27,12 +27,12 @@ func (p *parser) checkServices() {
 		return
 	}
 	claims := services.Claims{Policy: p.docs.PartitionPolicy()}
-	places := map[any]string{}
-	for _, d := range p.declared {
+	locations := map[any]string{}
+	for _, d := range p.userDocuments {
 		if p.refused[d.object] {
 			continue
 		}
-		places[d.object] = fmt.Sprintf("%s:%d", d.path, d.doc.Line)
+		locations[d.object] = fmt.Sprintf("%s:%d", d.path, d.doc.Line)
 		var conflict *services.Conflict
 		switch object := d.object.(type) {
 		case *v1alpha1.WampService:
@@ -41,8 +41,8 @@ func (p *parser) checkServices() {
 			conflict = claims.AddProcedure(object)
 		}
 		if conflict != nil {
-			p.found = append(p.found, &Problem{File: d.path, Line: d.doc.Line, Message: fmt.Sprintf(
-				"the %s %s at %s %s", conflict.Kind, conflict.With.GetName(), places[conflict.With], conflict.Reason)})
+			p.problems = append(p.problems, &Problem{File: d.path, Line: d.doc.Line, Message: fmt.Sprintf(
+				"the %s %s at %s %s", conflict.Kind, conflict.With.GetName(), locations[conflict.With], conflict.Reason)})
 		}
 	}
 }

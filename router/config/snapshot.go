@@ -21,16 +21,16 @@ func readDocuments(paths []string) ([]file, error) {
 	if err != nil {
 		return nil, err
 	}
-	return wholeSnapshot(files)
+	return checkSnapshotParts(files)
 }
 
 // checkSnapshotParts marks the files of the operator's snapshot, and returns a temporary error unless all parts are present
 // and belong together. The kubelet updates a pod's ConfigMaps one at a time, and loading half a snapshot would remove the
 // resources in the other half. The result omits leftover parts of an earlier, larger snapshot.
-func wholeSnapshot(files []file) ([]file, error) {
-	places := make(map[string]int, len(files))
+func checkSnapshotParts(files []file) ([]file, error) {
+	positions := make(map[string]int, len(files))
 	for i, f := range files {
-		places[f.path] = i
+		positions[f.path] = i
 	}
 	leftOver := map[string]bool{}
 	for _, f := range files {
@@ -39,19 +39,19 @@ func wholeSnapshot(files []file) ([]file, error) {
 		if name != v1alpha1.SnapshotFileName(0) || !written {
 			continue
 		}
-		files[places[f.path]].operator = true
+		files[positions[f.path]].fromOperator = true
 		parts := [][]byte{f.content}
 		for i := 1; i < v1alpha1.MaxSnapshotParts; i++ {
 			path := folder + v1alpha1.SnapshotFileName(i)
-			place, there := places[path]
+			position, exists := positions[path]
 			switch {
 			case i >= n:
-				leftOver[path] = there
-			case !there:
+				leftOver[path] = exists
+			case !exists:
 				return nil, &Problem{File: path, Message: fmt.Sprintf("this part of a snapshot of %d parts is not there yet: waiting for it", n), temporary: true}
 			default:
-				files[place].operator = true
-				parts = append(parts, files[place].content)
+				files[position].fromOperator = true
+				parts = append(parts, files[position].content)
 			}
 		}
 		if _, err := v1alpha1.JoinSnapshot(parts); err != nil {

@@ -44,7 +44,7 @@ func Transport(cfg *v1alpha1.RouterConfiguration) transport.Config {
 func parseNetworks(texts []string) []netip.Prefix {
 	var networks []netip.Prefix
 	for _, text := range texts {
-		if prefix, err := network(text); err == nil {
+		if prefix, err := parseNetwork(text); err == nil {
 			networks = append(networks, prefix)
 		}
 	}
@@ -70,7 +70,7 @@ func ListenUnix(u *v1alpha1.RouterUnixSocket) (net.Listener, error) {
 }
 
 // clientCACheckInterval is the minimum time between two checks of the client CA file for changes.
-const clientCACheck = 5 * time.Second
+const clientCACheckInterval = 5 * time.Second
 
 // ClientCertificates configures server to request client certificates according to t.ClientAuth, and to verify them against
 // t.ClientCAFile. The file is reloaded when it changes. If it has become invalid, the previous CAs stay in use, and failed
@@ -98,11 +98,11 @@ type clientCA struct {
 	path   string
 	failed func(error)
 
-	mu      sync.Mutex
-	pool    *x509.CertPool
-	served  *tls.Config // built from pool; nil after a reload
-	read    os.FileInfo
-	checked time.Time
+	mu           sync.Mutex
+	pool         *x509.CertPool
+	cachedConfig *tls.Config // built from pool; nil after a reload
+	fileInfo     os.FileInfo
+	checked      time.Time
 }
 
 func (c *clientCA) load() error {
@@ -116,11 +116,11 @@ func (c *clientCA) load() error {
 	}
 	pool := x509.NewCertPool()
 	c.checked = time.Now()
-	c.read = info
+	c.fileInfo = info
 	if !pool.AppendCertsFromPEM(content) {
 		return &Problem{File: c.path, Message: "the file holds no certificate: write the authorities' certificates in PEM"}
 	}
-	c.pool, c.served = pool, nil
+	c.pool, c.cachedConfig = pool, nil
 	return nil
 }
 
@@ -129,17 +129,17 @@ func (c *clientCA) load() error {
 func (c *clientCA) config(base *tls.Config) *tls.Config {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.checked) >= clientCACheck {
+	if time.Since(c.checked) >= clientCACheckInterval {
 		c.checked = time.Now()
-		if info, err := os.Stat(c.path); err != nil || !os.SameFile(info, c.read) || !info.ModTime().Equal(c.read.ModTime()) {
+		if info, err := os.Stat(c.path); err != nil || !os.SameFile(info, c.fileInfo) || !info.ModTime().Equal(c.fileInfo.ModTime()) {
 			if err := c.load(); err != nil {
 				c.failed(err)
 			}
 		}
 	}
-	if c.served == nil {
-		c.served = base.Clone()
-		c.served.ClientCAs = c.pool
+	if c.cachedConfig == nil {
+		c.cachedConfig = base.Clone()
+		c.cachedConfig.ClientCAs = c.pool
 	}
-	return c.served
+	return c.cachedConfig
 }

@@ -23,8 +23,8 @@ type unknownField struct {
 
 // recorderFor returns a callback that records the unknown fields of doc. It returns nil for a user's manifest, in which
 // unknown fields are errors.
-func (u *unknownFields) of(f file, doc *yaml.Node) func(path string) {
-	if !f.operator {
+func (u *unknownFields) recorderFor(f file, doc *yaml.Node) func(path string) {
+	if !f.fromOperator {
 		return nil
 	}
 	return func(path string) {
@@ -42,7 +42,7 @@ func (u *unknownFields) of(f file, doc *yaml.Node) func(path string) {
 }
 
 // warnings returns one warning for each unknown field, regardless of how many resources set it.
-func (u *unknownFields) sentences() []string {
+func (u *unknownFields) warnings() []string {
 	var all []string
 	for _, f := range u.fields {
 		who := "procedure " + f.first
@@ -63,8 +63,8 @@ func nameOf(doc *yaml.Node) string {
 		if doc.Content[i].Value != "metadata" {
 			continue
 		}
-		name, _ := top(doc.Content[i+1], "name")
-		if namespace, _ := top(doc.Content[i+1], "namespace"); namespace != "" {
+		name, _ := topLevelField(doc.Content[i+1], "name")
+		if namespace, _ := topLevelField(doc.Content[i+1], "namespace"); namespace != "" {
 			name = namespace + "/" + name
 		}
 		return name

@@ -9,7 +9,7 @@ import (
 
 // encodingProblem returns a Problem for the first line of content that is not UTF-8 text, or nil. The YAML parser's own
 // error speaks only of invalid octets.
-func unreadableText(path string, content []byte) *Problem {
+func encodingProblem(path string, content []byte) *Problem {
 	line := 0
 	for text := range bytes.Lines(content) {
 		line++

@@ -14,7 +14,7 @@ import (
 const (
 	// debounceDelay is how long the files must be unchanged before they are read, because editors and copy tools write in
 	// several steps.
-	settle = 20 * time.Millisecond
+	debounceDelay = 20 * time.Millisecond
 	// pollInterval is how often the files are reread regardless of notifications, which some file systems lack.
 	pollInterval = 10 * time.Second
 	// emptyWait is how long a truncated file must stay empty before its resources are removed.
@@ -29,13 +29,13 @@ const (
 // changed symbolic link with which Kubernetes updates a mounted ConfigMap.
 func Watch(ctx context.Context, log *slog.Logger, paths []string, apply func(*Documents, error)) {
 	w := &watcher{log: log, paths: paths, apply: apply}
-	follow(ctx, log, paths, w.load)
+	watchFolders(ctx, log, paths, w.load)
 }
 
 // WatchKeys is like Watch, but for the file with the keys that encrypt the traffic between routers.
 func WatchKeys(ctx context.Context, log *slog.Logger, path string, apply func([][]byte, error)) {
 	last := ""
-	follow(ctx, log, []string{path}, func() {
+	watchFolders(ctx, log, []string{path}, func() {
 		content, err := readFile(path)
 		seen := "keys " + string(content)
 		if err != nil {
@@ -55,7 +55,7 @@ func WatchKeys(ctx context.Context, log *slog.Logger, path string, apply func([]
 
 // watchFolders calls load immediately, after each change in the directories of paths, and every pollInterval, until ctx is
 // done.
-func follow(ctx context.Context, log *slog.Logger, paths []string, load func()) {
+func watchFolders(ctx context.Context, log *slog.Logger, paths []string, load func()) {
 	var events chan fsnotify.Event
 	var errs chan error
 	if notify, err := fsnotify.NewWatcher(); err != nil {
@@ -73,17 +73,17 @@ func follow(ctx context.Context, log *slog.Logger, paths []string, load func()) 
 
 	poll := time.NewTicker(pollInterval)
 	defer poll.Stop()
-	quiet := time.NewTimer(settle)
+	quiet := time.NewTimer(debounceDelay)
 	defer quiet.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-events:
-			quiet.Reset(settle)
+			quiet.Reset(debounceDelay)
 		case err := <-errs: // for example an overflow of the kernel's queue
 			log.Warn("watching files", "error", err)
-			quiet.Reset(settle)
+			quiet.Reset(debounceDelay)
 		case <-quiet.C:
 			load()
 		case <-poll.C:
@@ -100,7 +100,7 @@ type watcher struct {
 	// project is true if other tools' files are skipped, as in LoadProject.
 	project bool
 	// nonEmpty maps the path of each file that had content at the last load to its FileInfo.
-	filled map[string]os.FileInfo
+	nonEmpty map[string]os.FileInfo
 	// emptySince is the time at which a file in nonEmpty was first found truncated. It is zero while there is no such file.
 	emptySince time.Time
 }
@@ -108,7 +108,7 @@ type watcher struct {
 // awaitsContent reports whether a file was truncated less than emptyWait ago. A shell truncates the file in "command > file"
 // before the command writes anything. Applying the empty file would end all sessions of its realms.
 func (w *watcher) awaitsContent(files []file) bool {
-	i := slices.IndexFunc(files, func(f file) bool { return len(f.content) == 0 && os.SameFile(f.info, w.filled[f.path]) })
+	i := slices.IndexFunc(files, func(f file) bool { return len(f.content) == 0 && os.SameFile(f.info, w.nonEmpty[f.path]) })
 	if i < 0 {
 		w.emptySince = time.Time{}
 		return false
@@ -120,11 +120,11 @@ func (w *watcher) awaitsContent(files []file) bool {
 	return time.Since(w.emptySince) < emptyWait
 }
 
-func (w *watcher) noteFilled(files []file) {
-	w.filled = map[string]os.FileInfo{}
+func (w *watcher) recordNonEmpty(files []file) {
+	w.nonEmpty = map[string]os.FileInfo{}
 	for _, f := range files {
 		if len(f.content) > 0 {
-			w.filled[f.path] = f.info
+			w.nonEmpty[f.path] = f.info
 		}
 	}
 	w.emptySince = time.Time{}
@@ -136,7 +136,7 @@ func (w *watcher) load() {
 		if w.awaitsContent(files) {
 			return
 		}
-		w.noteFilled(files)
+		w.recordNonEmpty(files)
 	}
 	seen := ""
 	if err != nil {

@@ -43,7 +43,7 @@ func (abandonedCaller) Refusal(string) *cluster.Error { return nil }
 func (cl *calleeSide) abandonInvocation(id wamp.ID, inv *invocation, reason string) {
 	inv.dropCopy()
 	if !cl.reserveAbandoned(inv.registration) {
-		inv.interrupted(reason)
+		inv.countInterrupted(reason)
 		inv.span.End(reason)
 		cl.endInvocation(id)
 		return
@@ -53,7 +53,7 @@ func (cl *calleeSide) abandonInvocation(id wamp.ID, inv *invocation, reason stri
 		inv.registration.addOverdue(1)
 	}
 	inv.progressed = false
-	inv.caller = abandonedCaller{since: time.Now(), expiry: cl.watchPlace(id, inv, reason)}
+	inv.caller = abandonedCaller{since: time.Now(), expiry: cl.startAbandonTimer(id, inv, reason)}
 }
 
 // reserveAbandoned counts one more abandoned invocation and reserves its memory. It returns false if a limit prevents that.

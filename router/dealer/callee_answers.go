@@ -17,12 +17,12 @@ func (cl *calleeSide) endInvocation(id wamp.ID) invocation {
 		cl.beginGap(&inv)
 		inv.registration.addOpen(-1)
 		inv.registration.usage.end(id, &inv)
-		cl.dealer.finished(inv.registration)
+		cl.dealer.noteInvocationEnded(inv.registration)
 		cl.releaseAbandoned(&inv)
 		if inv.overdue {
 			inv.registration.addOverdue(-1)
 		}
-		cl.ends(inv.registration)
+		cl.noteLoadChange(inv.registration)
 		if len(inv.registration.queue) > 0 {
 			cl.dispatch(inv.registration)
 		}
@@ -34,7 +34,7 @@ func (cl *calleeSide) endInvocation(id wamp.ID) invocation {
 // it was in transit (WAMP basic profile, "YIELD").
 func (cl *calleeSide) Yield(m *wamp.Message) {
 	cl.answer = cluster.Answer{Via: cl.session.Via(), Payload: m.Payload}
-	if hasEntries(m.Dict) && !cl.yieldOptions(m.Dict) {
+	if hasEntries(m.Dict) && !cl.parseYieldOptions(m.Dict) {
 		return
 	}
 	id := cl.session.InvocationID(m.Request)
@@ -44,13 +44,13 @@ func (cl *calleeSide) Yield(m *wamp.Message) {
 	}
 	cl.mu.Lock()
 	inv := cl.endInvocation(id)
-	cl.answer.Served = inv.answered(cl.answer.Via, false)
+	cl.answer.Served = inv.countAnswered(cl.answer.Via, false)
 	if inv.isSlow(cl.answer.Served) {
 		cl.recordDelivery(&inv, "")
 	}
 	inv.span.End("")
 	cl.recordAnswer(&inv, "")
-	if cl.withholdRoom(&inv) {
+	if cl.postponeLoadReport(&inv) {
 		defer cl.dealer.realm.Ended(cl.session.Via(), inv.registration.id, cl.session.ID)
 	}
 	cl.unlock(cl.answer.Via)
@@ -60,8 +60,8 @@ func (cl *calleeSide) Yield(m *wamp.Message) {
 	}
 }
 
-// yieldOptions reads YIELD.Options into cl.answer. It returns false when the session was aborted.
-func (cl *calleeSide) yieldOptions(options wamp.Dict) bool {
+// parseYieldOptions reads YIELD.Options into cl.answer. It returns false when the session was aborted.
+func (cl *calleeSide) parseYieldOptions(options wamp.Dict) bool {
 	passthru := false
 	transparent := false
 	for key, value := range options.All() {
@@ -102,25 +102,25 @@ func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 	uri, payload := refusals.PassedOn(m.URI, m.Payload)
 	cl.mu.Lock()
 	inv := cl.endInvocation(cl.session.InvocationID(m.Request))
-	served := inv.answered(cl.session.Via(), true)
+	served := inv.countAnswered(cl.session.Via(), true)
 	if inv.span != nil {
 		inv.span.End(strings.Clone(m.URI))
 	}
 	cl.recordAnswer(&inv, inv.ownError(m))
 	cl.recordDelivery(&inv, uri)
-	back := uri == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
-	if back {
+	declined := uri == wamp.ErrUnavailable && inv.copy != nil && inv.copy.reroute && inv.caller.Open() && !flaw.Is(flaw.NoReroute)
+	if declined {
 		cl.detach(&inv.copy.delivery)
 	}
-	if cl.withholdRoom(&inv) {
+	if cl.postponeLoadReport(&inv) {
 		defer cl.dealer.realm.Ended(cl.session.Via(), inv.registration.id, cl.session.ID)
 	}
 	cl.unlock(cl.session.Via())
 	switch {
 	case inv.caller == nil:
-	case back && mayHaveRun:
+	case declined && mayHaveRun:
 		inv.caller.Answer(lostInOutage())
-	case back:
+	case declined:
 		cl.reroute(inv.copy)
 		return
 	default:

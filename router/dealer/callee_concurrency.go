@@ -78,7 +78,7 @@ func (cl *calleeSide) ApplyDeclared() {
 	for _, reg := range cl.registrations {
 		cl.applyDeclaration(reg)
 		cl.dispatch(reg)
-		cl.ends(reg)
+		cl.noteLoadChange(reg)
 	}
 	cl.unlock(nil)
 }
@@ -86,10 +86,10 @@ func (cl *calleeSide) ApplyDeclared() {
 // applyDeclaration updates the limits and counters of reg from its WampProcedure or WampService. Called with mu held.
 func (cl *calleeSide) applyDeclaration(reg *registration) {
 	reg.declaredAs = cl.dealer.declaredID(reg)
-	reg.limit = cl.dealer.concurrencyLimit(reg.declaredAs, reg.asked)
+	reg.limit = cl.dealer.concurrencyLimit(reg.declaredAs, reg.requestedLimit)
 	reg.setPool(cl, cl.dealer.realm.Pool(reg.match, reg.uri))
-	reg.measure(cl.dealer, reg.declaredAs)
-	reg.entry = cl.entryCounts(reg.declaredAs)
+	reg.updateServedCounts(cl.dealer, reg.declaredAs)
+	reg.trafficCounts = cl.entryCounts(reg.declaredAs)
 }
 
 // busy reports whether the concurrency limit is reached.
@@ -104,12 +104,12 @@ func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
 	call := *d
 	// These calls are queued only briefly, so they may exceed the memory budget.
 	call.Must = call.Must || !reg.confirmed || d.Early
-	took, err := cl.reserve(&call, size)
+	reserved, err := cl.reserve(&call, size)
 	if err != nil {
 		return err
 	}
 	call.Must = true
-	w := &queuedCall{delivery: cloneDelivery(&call), memory: took, role: string(d.Role), rules: cl.session.Access.Load(), early: d.Early}
+	w := &queuedCall{delivery: cloneDelivery(&call), memory: reserved, role: string(d.Role), rules: cl.session.Access.Load(), early: d.Early}
 	role := d.Caller.Role()
 	if role != nil {
 		w.role = string(role)
@@ -118,20 +118,20 @@ func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
 		w.since = time.Now()
 	}
 	reg.queue = append(reg.queue, w)
-	cl.count(reg, 1, w.size())
+	cl.countQueued(reg, 1, w.size())
 	return nil
 }
 
 // countQueued updates the totals when calls enter or leave the queue of reg, and wakes the goroutines that wait for room in
 // it. Called with mu held.
-func (cl *calleeSide) count(reg *registration, calls, bytes int) {
+func (cl *calleeSide) countQueued(reg *registration, calls, bytes int) {
 	reg.queuedBytes += bytes
 	reg.instance.add(calls)
 	cl.queuedCalls += int32(calls)
 	cl.dealer.counts.queued.Add(int64(calls))
-	if (calls < 0 || bytes < 0) && cl.room != nil {
-		close(cl.room)
-		cl.room = nil
+	if (calls < 0 || bytes < 0) && cl.queueRoom != nil {
+		close(cl.queueRoom)
+		cl.queueRoom = nil
 	}
 }
 
@@ -144,12 +144,12 @@ func (cl *calleeSide) dispatch(reg *registration) {
 		if w == nil {
 			break
 		}
-		cl.count(reg, -1, -w.size())
+		cl.countQueued(reg, -1, -w.size())
 		if !w.delivery.Caller.Open() {
 			w.memory.release()
 			continue
 		}
-		err := cl.forbidden(w)
+		err := cl.recheckQueued(w)
 		if !w.since.IsZero() {
 			_, parent := traceOf(w.delivery.Details)
 			cl.dealer.tracerFor(w.delivery.Details).Queued(parent, cl.dealer.name, calledURI(reg, &w.delivery), w.since)
@@ -161,7 +161,7 @@ func (cl *calleeSide) dispatch(reg *registration) {
 			err = cl.invokePieces(w)
 		}
 		if err != nil {
-			after := cl.deferred()
+			after := cl.ensureAfterUnlock()
 			after.unwritten = append(after.unwritten, failedDelivery{w, err})
 			continue
 		}
@@ -245,7 +245,7 @@ func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
 func (cl *calleeSide) takeQueue(reg *registration) []*queuedCall {
 	queue := reg.queue
 	reg.queue = nil
-	cl.count(reg, -len(queue), -reg.queuedBytes)
+	cl.countQueued(reg, -len(queue), -reg.queuedBytes)
 	return queue
 }
 
@@ -258,7 +258,7 @@ func (cl *calleeSide) dequeue(caller cluster.Caller) *queuedCall {
 	}
 	w := reg.queue[at]
 	reg.queue = append(reg.queue[:at:at], reg.queue[at+1:]...)
-	cl.count(reg, -1, -w.size())
+	cl.countQueued(reg, -1, -w.size())
 	return w
 }
 
@@ -289,16 +289,16 @@ func (cl *calleeSide) waitQueue(ctx context.Context) error {
 		cl.mu.Unlock()
 		return nil
 	}
-	if cl.room == nil {
-		cl.room = make(chan struct{})
+	if cl.queueRoom == nil {
+		cl.queueRoom = make(chan struct{})
 	}
-	room := cl.room
+	room := cl.queueRoom
 	cl.mu.Unlock()
-	look := time.NewTimer(queuePoll)
-	defer look.Stop()
+	poll := time.NewTimer(queuePoll)
+	defer poll.Stop()
 	select {
 	case <-room:
-	case <-look.C:
+	case <-poll.C:
 	case <-ctx.Done():
 		return ctx.Err()
 	}

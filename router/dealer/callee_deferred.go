@@ -80,7 +80,7 @@ func (cl *calleeSide) pieceRefused(id wamp.ID, err error) {
 func (cl *calleeSide) oldestInvocation() wamp.ID {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	oldest := cl.last
+	oldest := cl.lastInvocationID
 	for id := range cl.invocations.All() {
 		oldest = min(oldest, id)
 	}

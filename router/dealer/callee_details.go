@@ -31,7 +31,7 @@ func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) 
 		w.Uint("timeout", uint64(d.Timeout))
 	}
 	for key, value := range d.Details.All() {
-		if !hidden || !isCaller(key) {
+		if !hidden || !isCallerDetail(key) {
 			w.Value(key, value)
 		}
 	}
@@ -39,7 +39,7 @@ func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) 
 }
 
 // isCallerDetail reports whether key is one of the INVOCATION.Details that identify the caller.
-func isCaller(key string) bool {
+func isCallerDetail(key string) bool {
 	return key == "caller" || key == "caller_authid" || key == "caller_authrole" || key == contract.CallerAttributes
 }
 
@@ -49,6 +49,6 @@ func namesCaller(details wamp.Dict) bool {
 	if !hasEntries(details) {
 		return false
 	}
-	_, told := details.Get("caller")
-	return told
+	_, found := details.Get("caller")
+	return found
 }

@@ -33,7 +33,7 @@ func (cl *calleeSide) UnfinishedOf(selects func(match wamp.Match, uri string) bo
 func (cl *calleeSide) unfinished(selects func(wamp.ID, wamp.Match, string) bool, ended time.Time) (work contract.Work) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	calling := cl.whole.callsOpen.Load() > 0
+	calling := cl.parent.callsOpen.Load() > 0
 	now := backlog.Now()
 	var long []longcalls.Call
 	var ending, overlapping []wamp.ID
@@ -69,16 +69,16 @@ func (cl *calleeSide) unfinished(selects func(wamp.ID, wamp.Match, string) bool,
 	work.OverlapsLong = overlapsLong
 	work.Gap = cl.describeGap()
 	if calling && cl.invocations.Len() > 0 {
-		work.Awaited, work.Waiting = cl.awaitedOf(selects)
+		work.Awaited, work.Waiting = cl.ownOpenCalls(selects)
 	}
 	return work
 }
 
 // ownOpenCalls reports whether the session has open calls of its own to the selected procedures. waiting lists the URIs of
 // those calls, except for calls that were delivered to the session itself. Called with mu held.
-func (cl *calleeSide) awaitedOf(selects func(wamp.ID, wamp.Match, string) bool) (awaited bool, waiting []string) {
+func (cl *calleeSide) ownOpenCalls(selects func(wamp.ID, wamp.Match, string) bool) (awaited bool, waiting []string) {
 	open := map[*call]string{}
-	for _, c := range cl.whole.calls.All() {
+	for _, c := range cl.parent.calls.All() {
 		if c.Open() && c.figures != nil && selects(0, c.figures.Match, c.figures.URI) {
 			open[c] = c.uri
 		}

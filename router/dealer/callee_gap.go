@@ -14,7 +14,7 @@ const (
 	gapLength = backlog.Moment(250 * time.Millisecond)
 	// minGapInterval is the minimum time between the starts of two gaps, so that gaps cannot block a registration's calls
 	// continuously.
-	gapEvery = backlog.Moment(time.Second)
+	minGapInterval = backlog.Moment(time.Second)
 )
 
 // gap describes the latest short period in which a registration accepted no call because a long call had just ended. Such
@@ -39,7 +39,7 @@ func (cl *calleeSide) AwaitGap(awaits bool) {
 		cl.gap = &gap{awaitedSince: backlog.Now()}
 	}
 	if stopped != nil {
-		cl.ends(stopped)
+		cl.noteLoadChange(stopped)
 	}
 	cl.unlock(nil)
 }
@@ -51,7 +51,7 @@ func (cl *calleeSide) beginGap(ended *invocation) {
 		return
 	}
 	now := backlog.Now()
-	if cl.gap.registration != nil && now-cl.gap.began < gapEvery {
+	if cl.gap.registration != nil && now-cl.gap.began < minGapInterval {
 		return
 	}
 	cl.gap.registration = ended.registration

@@ -19,7 +19,7 @@ func (cl *calleeSide) Recheck(registration wamp.ID, match wamp.Match, uri string
 		cl.mu.Unlock()
 		return
 	}
-	d := access.Decide(cl.session.Role(), access.Request{Action: auth.Register, Match: match, URI: uri}, reg.answer.Load())
+	d := access.Decide(cl.session.Role(), access.Request{Action: auth.Register, Match: match, URI: uri}, reg.authorizerAnswer.Load())
 	reg.anonymous = !d.Allows(auth.Disclose)
 	cl.mu.Unlock()
 	if d.Refuses(auth.Register) {
@@ -40,13 +40,13 @@ func (cl *calleeSide) Grants() []access.Grant {
 	defer cl.mu.Unlock()
 	grants := make([]access.Grant, 0, len(cl.registrations))
 	for _, reg := range cl.registrations {
-		grants = append(grants, access.Grant{Request: access.Request{Action: auth.Register, Match: reg.match, URI: reg.uri}, Answer: &reg.answer})
+		grants = append(grants, access.Grant{Request: access.Request{Action: auth.Register, Match: reg.match, URI: reg.uri}, Answer: &reg.authorizerAnswer})
 	}
 	return grants
 }
 
 // recheckQueued returns an error if the caller's role has lost the permission for a call since the call was queued.
-func (cl *calleeSide) forbidden(w *queuedCall) error {
+func (cl *calleeSide) recheckQueued(w *queuedCall) error {
 	rules := cl.session.Access.Load()
 	procedure := w.delivery.Procedure()
 	if rules == w.rules || w.role == "" || access.CallOfRoleContinues(w.rules.Role(w.role), rules.Role(w.role), procedure) {

@@ -29,7 +29,7 @@ func (cl *calleeSide) recordAnswer(inv *invocation, failure string) {
 	reg.failing = false
 	reg.silence = 0
 	switch {
-	case failure == wamp.ErrTimeout && reg.forwardTimeout && !usedUp(cl.dealer.realm.DeclaredTimeout(reg.id), inv.age()):
+	case failure == wamp.ErrTimeout && reg.forwardTimeout && !reachedTimeout(cl.dealer.realm.DeclaredTimeout(reg.id), inv.age()):
 		// Not a failure: the callee enforced a forwarded timeout that was shorter than the declared timeout.
 	case failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout:
 		cl.recordFailure(reg, inv.period)
@@ -71,11 +71,13 @@ func (i *invocation) age() time.Duration {
 
 // reachedTimeout reports whether a timeout is set and elapsed is at least 90 % of it. The other 10 % allow for the call's
 // transit to the callee.
-func usedUp(timeout, had time.Duration) bool { return timeout > 0 && had >= timeout-timeout/10 }
+func reachedTimeout(timeout, elapsed time.Duration) bool {
+	return timeout > 0 && elapsed >= timeout-timeout/10
+}
 
 // recordInterrupt records for outlier detection that a call has timed out at the callee, or that its caller has given up.
 // sendsInterrupt is true if the callee gets INTERRUPT. With spec.queue, startAbandonTimer records the call's later failures.
-func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, told bool) {
+func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, sendsInterrupt bool) {
 	reg := inv.registration
 	if !reg.watched {
 		return
@@ -89,7 +91,7 @@ func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.In
 	for range cl.countUnanswered(inv, timeout, failed) {
 		cl.recordFailure(reg, inv.period)
 	}
-	if timedOut && !told && reg.capacity() > 0 && !reg.keepsPlaces() {
+	if timedOut && !sendsInterrupt && reg.capacity() > 0 && !reg.keepsPlaces() {
 		cl.watchOverdue(id, timeout)
 	}
 }
@@ -97,16 +99,16 @@ func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.In
 // timeoutIsFailure reports whether the timeout of inv counts as a failure of the callee, which must have been silent for
 // about the declared timeout. Neither time spent in a queue nor a caller's shorter timeout counts against the callee.
 func (r *registration) timeoutIsFailure(inv *invocation, timeout time.Duration) bool {
-	had := inv.age()
+	elapsed := inv.age()
 	if inv.streamed {
-		had = min(had, time.Duration(backlog.Now()-r.answeredAt))
+		elapsed = min(elapsed, time.Duration(backlog.Now()-r.answeredAt))
 	}
 	if r.failing && r.capacity() > 0 {
 		// If the callee hangs, later calls wait in a queue and arrive with little of their timeout left. So add up their
 		// times at the callee.
-		r.silence += had / time.Duration(r.capacity())
+		r.silence += elapsed / time.Duration(r.capacity())
 	}
-	if !usedUp(timeout, max(had, r.silence)) {
+	if !reachedTimeout(timeout, max(elapsed, r.silence)) {
 		return false
 	}
 	r.failing = true

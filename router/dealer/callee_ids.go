@@ -6,7 +6,7 @@ import "github.com/wamp-operator/wamp-operator/router/wamp"
 // it was given in REGISTERED.
 
 // assignGivenID chooses the id that the client gets in REGISTERED, unless reg.given is already set. Called with mu held.
-func (cl *calleeSide) giveID(reg *registration) {
+func (cl *calleeSide) assignGivenID(reg *registration) {
 	if reg.given != 0 {
 		return
 	}

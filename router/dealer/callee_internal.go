@@ -17,6 +17,6 @@ func (cl *calleeSide) RegisterInternal(match cluster.Match, uri string, invoke c
 		}
 		return
 	}
-	reg := cluster.Registration{URI: uri, Match: match, Invoke: invoke, Flags: options.flags(), Session: cl.session.ID, Callee: cl.whole}
-	cl.dealer.realm.Register(reg, func(_ wamp.ID, err error) { cl.registered(nil, id, request, &options, err) })
+	reg := cluster.Registration{URI: uri, Match: match, Invoke: invoke, Flags: options.flags(), Session: cl.session.ID, Callee: cl.parent}
+	cl.dealer.realm.Register(reg, func(_ wamp.ID, err error) { cl.answerRegister(nil, id, request, &options, err) })
 }

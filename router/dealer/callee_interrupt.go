@@ -14,7 +14,7 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 	reg, _ := cl.findQueued(i.Caller)
 	if reg != nil {
 		w := cl.dequeue(i.Caller)
-		cl.ends(reg)
+		cl.noteLoadChange(reg)
 		cl.unlock(nil)
 		w.memory.release()
 		if i.Mode == cluster.Kill {
@@ -28,9 +28,9 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 		return false
 	}
 	caller := inv.caller
-	tell := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
-	keepsPlace := tell && i.Mode == cluster.KillNoWait && inv.registration.keepsPlaces()
-	cl.recordInterrupt(id, inv, i, tell)
+	sendsInterrupt := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
+	keepsPlace := sendsInterrupt && i.Mode == cluster.KillNoWait && inv.registration.keepsPlaces()
+	cl.recordInterrupt(id, inv, i, sendsInterrupt)
 	if i.Reason == wamp.ErrTimeout || inv.isSlow(inv.age()) {
 		cl.recordDelivery(inv, i.Reason)
 	}
@@ -39,7 +39,7 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 		inv.countTimeoutForEntry()
 	}
 	switch {
-	case !tell:
+	case !sendsInterrupt:
 		cl.abandonInvocation(id, inv, i.Reason)
 	case keepsPlace:
 		inv.keepPlace(cl, id, i.Reason)
@@ -52,7 +52,7 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 		sendInterrupt(cl.session, id, "kill", i.Reason)
 	}
 	cl.unlock(nil)
-	if !tell && i.Mode == cluster.Kill {
+	if !sendsInterrupt && i.Mode == cluster.Kill {
 		caller.Answer(failure(i.Reason, "the call was canceled by its caller; the callee does not support call canceling and continues"))
 	}
 	return true
@@ -61,7 +61,7 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 // killInvocation interrupts an invocation and ends it without the callee's answer. Called with mu held.
 func (cl *calleeSide) killInvocation(id wamp.ID, inv *invocation, reason string) {
 	sendInterrupt(cl.session, id, "killnowait", reason)
-	inv.interrupted(reason)
+	inv.countInterrupted(reason)
 	inv.span.End(reason)
 	inv.dropCopy()
 	cl.endInvocation(id)

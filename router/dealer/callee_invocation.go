@@ -35,7 +35,7 @@ type invocation struct {
 	addressed bool
 	size      uint8 // bit length of the payload's size; see sizeClass
 	// bytesAhead is the size of the progressive results that were sent since the caller fell behind; see calleeSide.pace.
-	ahead int32
+	bytesAhead int32
 	// period is the value of CalleeHealth.Period at delivery. Outlier detection needs it with the call's outcome.
 	period uint32
 	// policy is the duringHandover setting of the called URI if the registration is a pattern. Otherwise it is Wait, and

@@ -29,15 +29,15 @@ func (cl *calleeSide) Quiescing() bool {
 func (cl *calleeSide) GoodbyeSent() {
 	cl.mu.Lock()
 	cl.quiescing = true
-	lost, back := cl.abandon()
+	lost, queued := cl.takeAllCalls()
 	cl.mu.Unlock()
 	cl.answerLost(lost, nil, "")
-	cl.returnCalls(back)
+	cl.returnCalls(queued)
 }
 
 // takeAllCalls removes all invocations and queued calls. It returns the callers of the invocations, and the queued calls.
 // Called with mu held.
-func (cl *calleeSide) abandon() (lost []cluster.Caller, back []*queuedCall) {
+func (cl *calleeSide) takeAllCalls() (lost []cluster.Caller, queued []*queuedCall) {
 	for _, inv := range cl.invocations.Ascending() { // a fixed order keeps simulations reproducible
 		lost = append(lost, inv.caller)
 		if inv.caller.Open() {
@@ -46,16 +46,16 @@ func (cl *calleeSide) abandon() (lost []cluster.Caller, back []*queuedCall) {
 		}
 		inv.registration.addOpen(-1)
 		inv.registration.usage = nil
-		cl.dealer.finished(inv.registration)
+		cl.dealer.noteInvocationEnded(inv.registration)
 		cl.releaseAbandoned(&inv)
 		inv.span.End(wamp.ErrCanceled)
 		inv.copy.release()
 	}
 	for _, id := range slices.Sorted(maps.Keys(cl.registrations)) {
-		back = append(back, cl.takeQueue(cl.registrations[id])...)
+		queued = append(queued, cl.takeQueue(cl.registrations[id])...)
 	}
 	cl.invocations = ring.Ring[wamp.ID, invocation]{}
-	return lost, back
+	return lost, queued
 }
 
 // answerLost reports to each caller in lost that the callee's session has ended. suspect is the caller whose call may have

@@ -12,7 +12,7 @@ func (cl *calleeSide) Workloads() map[wamp.ID]departure.Workload {
 	defer cl.mu.Unlock()
 	all := make(map[wamp.ID]departure.Workload, len(cl.registrations))
 	for id, reg := range cl.registrations {
-		all[id] = departure.Workload{Limit: reg.capacity(), Ended: reg.invoked - uint32(reg.open), Latest: reg.latest}
+		all[id] = departure.Workload{Limit: reg.capacity(), Ended: reg.invoked - uint32(reg.open), Latest: reg.recentDurations}
 	}
 	for id, inv := range cl.invocations.All() {
 		if inv.forgotten {
@@ -29,7 +29,7 @@ func (cl *calleeSide) Workloads() map[wamp.ID]departure.Workload {
 }
 
 // noteInvocationEnded decrements the count in Finishing, if reg has been unregistered.
-func (d *Dealer) finished(reg *registration) {
+func (d *Dealer) noteInvocationEnded(reg *registration) {
 	if reg.removed {
 		d.finishing.add(reg.id, -1)
 	}

@@ -84,7 +84,7 @@ func (cl *calleeSide) NoteDelay(call longcalls.Call) {
 	if call.Stream && !call.History.FinishesStreams {
 		advice = "set duringHandover: End if its streams are endless, or Overlap if they may finish beside the successor"
 	}
-	cl.dealer.ended.Add(&calllog.Call{
+	cl.dealer.endedCalls.Add(&calllog.Call{
 		Cause: calllog.HandoverDelayed, Realm: cl.dealer.name, URI: call.URI, Detail: advice, Caller: cl.name(), Took: call.Age, Ran: call.Age,
 		Declared: &calllog.Pattern{Match: call.Match, URI: call.URI},
 	})

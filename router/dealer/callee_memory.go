@@ -5,7 +5,7 @@ import "github.com/wamp-operator/wamp-operator/router/cluster"
 // reserve reserves memory for the callee's copy of a call, or returns a cluster.NoRoom. It charges the caller's budget if
 // the caller is on this router, and otherwise the callee's.
 func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, error) {
-	s := reservation{cl.memory, bytes + copyHead}
+	s := reservation{cl.memory, bytes + copyOverhead}
 	must := d.Must
 	c := trackerOf(d.Caller)
 	if c != nil {
@@ -20,7 +20,7 @@ func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, erro
 			// Two kinds of copy may exceed the router's budget for calls. A tiny copy, such as the details of a progressive
 			// call, needs less memory than the call would need to wait. And a caller on another router has no allowance of
 			// spareBytes here, so it uses the callee's.
-			small := bytes <= copyHead || c == nil && s.budget.Used()+int64(s.bytes) <= spareBytes
+			small := bytes <= copyOverhead || c == nil && s.budget.Used()+int64(s.bytes) <= spareBytes
 			if !small || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
 				return reservation{}, cluster.NoRoom{Waiter: room}
 			}

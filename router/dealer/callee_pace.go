@@ -19,7 +19,7 @@ import (
 const (
 	// minReadRate is the rate, in bytes per second, at which results for a slow caller are read from a callee that has other
 	// work.
-	leastPace = 32 << 20
+	minReadRate = 32 << 20
 	// pacePoll is the interval at which the router checks whether a callee that is paused for a slow caller has other work.
 	pacePoll = 10 * time.Millisecond
 	// activeFor is how long a callee counts as having other work after it has sent a request during a stream.
@@ -36,7 +36,7 @@ const (
 type pacing struct {
 	requests    uint32 // the value of Session.Requests at the last progressive result
 	activeUntil time.Time
-	due         time.Time // when the results so far would have been read at leastPace
+	due         time.Time // when the results so far would have been read at minReadRate
 }
 
 // noteRequests marks the callee as having other work if it has sent requests since its last progressive result. first is
@@ -62,7 +62,7 @@ func (cl *calleeSide) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	}
 	p := cl.pacing
 	began := time.Now()
-	patience := stallAfter + time.Duration(ahead>>20)*callerWait
+	timeout := stallAfter + time.Duration(ahead>>20)*slowCallerWait
 	for ; room != nil; room = caller.Room() {
 		if time.Until(p.due) < pacePoll && (ahead == stalled || !cl.onlyStreams(id)) {
 			break
@@ -71,7 +71,7 @@ func (cl *calleeSide) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 		ctx, cancel := context.WithTimeout(cl.session.Context(), pacePoll)
 		closed := room.WaitRoom(ctx) != nil && ctx.Err() == nil || cl.session.Context().Err() != nil
 		cancel()
-		if closed || time.Since(began) >= patience {
+		if closed || time.Since(began) >= timeout {
 			ahead = stalled
 			break
 		}
@@ -80,28 +80,28 @@ func (cl *calleeSide) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
 		ahead = 0
 	} else {
 		ahead = min(ahead+size, stalled)
-		p.due = began.Add(max(p.due.Sub(began), 0) + time.Duration(size)*time.Second/leastPace)
+		p.due = began.Add(max(p.due.Sub(began), 0) + time.Duration(size)*time.Second/minReadRate)
 	}
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	inv := cl.invocations.Get(id)
 	if inv != nil {
-		inv.ahead = int32(ahead)
+		inv.bytesAhead = int32(ahead)
 	}
 }
 
 // onlyStreams reports whether the callee has no work besides invocation id and other streams with slow callers.
 func (cl *calleeSide) onlyStreams(id wamp.ID) bool {
-	if cl.whole.callsOpen.Load() > 0 || time.Now().Before(cl.pacing.activeUntil) {
+	if cl.parent.callsOpen.Load() > 0 || time.Now().Before(cl.pacing.activeUntil) {
 		return false
 	}
-	if cl.whole.leaseRequests.Load() == 0 && cl.session.RunningJobs.RenewalOverdue() {
+	if cl.parent.leaseRequests.Load() == 0 && cl.session.RunningJobs.RenewalOverdue() {
 		return false
 	}
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	for other, inv := range cl.invocations.All() {
-		if other != id && inv.ahead == 0 {
+		if other != id && inv.bytesAhead == 0 {
 			return false
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 // minAbandonTimeout is the minimum time for which an unanswered invocation counts against the concurrency limit after its
 // call has ended.
-const minPlaceTime = 30 * time.Second
+const minAbandonTimeout = 30 * time.Second
 
 // keepsPlaces reports whether an interrupted call counts against the registration's concurrency limits until the callee has
 // answered.
@@ -34,7 +34,7 @@ func (i *invocation) keepPlace(cl *calleeSide, id wamp.ID, reason string) {
 	if cl.invocations.Get(id) == nil {
 		return
 	}
-	i.interrupted(reason)
+	i.countInterrupted(reason)
 	i.counted = true
 	i.span.End(reason)
 	i.span = nil
@@ -45,25 +45,25 @@ func (i *invocation) keepPlace(cl *calleeSide, id wamp.ID, reason string) {
 //
 // A callee that was not interrupted may still be working, so there is a bound only if a timeout is declared. That bound is
 // at least finishWithin, because the invocation must not end while a handover would still wait for it.
-func (cl *calleeSide) placeTime(inv *invocation, timeout time.Duration) (time.Duration, bool) {
+func (cl *calleeSide) abandonTimeout(inv *invocation, timeout time.Duration) (time.Duration, bool) {
 	if inv.killed {
-		return max(minPlaceTime, timeout), true
+		return max(minAbandonTimeout, timeout), true
 	}
 	reg := inv.registration
-	return max(minPlaceTime, timeout, cl.dealer.realm.FinishWithin(reg.match, reg.uri)), timeout > 0
+	return max(minAbandonTimeout, timeout, cl.dealer.realm.FinishWithin(reg.match, reg.uri)), timeout > 0
 }
 
 // startAbandonTimer starts and returns the timer that ends an abandoned invocation after abandonTimeout, or returns nil if
 // there is no such timeout. Until then the timer also records failures for outlier detection, like watchOverdue. One timer
 // does both, because the last failure can be due just when the invocation ends, and must be recorded first. Called with
 // cl.mu held.
-func (cl *calleeSide) watchPlace(id wamp.ID, inv *invocation, reason string) *time.Timer {
+func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason string) *time.Timer {
 	reg := inv.registration
 	if !reg.keepsPlaces() {
 		return nil
 	}
 	timeout := cl.dealer.realm.DeclaredTimeout(reg.id)
-	kept, bounded := cl.placeTime(inv, timeout)
+	kept, bounded := cl.abandonTimeout(inv, timeout)
 	if !bounded {
 		return nil
 	}

@@ -26,7 +26,7 @@ func (cl *calleeSide) progress(id wamp.ID) {
 		inv.copy.reroute = false // the caller has received a part of the result
 	}
 	caller := inv.caller
-	ahead := int(inv.ahead)
+	ahead := int(inv.bytesAhead)
 	cl.mu.Unlock()
 	caller.Answer(&cl.answer)
 	cl.pace(id, caller, ahead, cl.answer.Payload.Size()+1)
@@ -69,7 +69,7 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 		}
 		w.memory.bytes += more.bytes
 		w.pieces = append(w.pieces, piece{payload.Clone(), d.Flags})
-		cl.count(reg, 0, payload.Size())
+		cl.countQueued(reg, 0, payload.Size())
 		return true, nil
 	}
 	id, inv := cl.findInvocation(d.Caller)

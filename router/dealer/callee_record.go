@@ -27,12 +27,12 @@ func (cl *calleeSide) recordDelivery(inv *invocation, errorURI string) {
 	if ref == (CallRef{}) {
 		return
 	}
-	cl.dealer.ended.AddDelivery(calllog.Delivery{
+	cl.dealer.endedCalls.AddDelivery(calllog.Delivery{
 		Ref:   calllog.Ref{Router: ref.Replica, Session: uint64(ref.Caller), Number: cmp.Or(ref.Number, uint64(ref.Request))},
 		Realm: cl.dealer.name, Procedure: inv.registration.uri, Error: errorURI, Instance: cl.name(), Ran: inv.age(),
 	})
 	if reg := inv.registration; reg.served != nil && inv.since != 0 && view.IsRejection(errorURI) {
-		cl.dealer.ended.AddRejection(calllog.Callee{
+		cl.dealer.endedCalls.AddRejection(calllog.Callee{
 			Realm: cl.dealer.name, Procedure: calllog.Pattern{Match: reg.match, URI: reg.uri},
 			Session: uint64(cl.session.ID), Instance: cl.name(), Calls: &reg.served.Times,
 		}, errorURI, reg.served.recent.Calls())

@@ -16,7 +16,7 @@ const (
 	maxRefusedRegistrations = 50
 	// A refused REGISTER is reported for refusalTTL. If it is repeated, its timestamp is updated at most once per
 	// refusalRenewal, so that a callee in a retry loop causes few status updates.
-	refusalLife    = time.Hour
+	refusalTTL     = time.Hour
 	refusalRenewal = time.Minute
 )
 
@@ -32,7 +32,7 @@ func (d *Dealer) RefusedRegistrations() []v1alpha1.RouterRefusedRegistration {
 	refused := &d.log.refused
 	refused.mu.Lock()
 	defer refused.mu.Unlock()
-	oldest := time.Now().Add(-refusalLife).Unix()
+	oldest := time.Now().Add(-refusalTTL).Unix()
 	refused.list = slices.DeleteFunc(refused.list, func(r v1alpha1.RouterRefusedRegistration) bool { return r.At < oldest })
 	return slices.Clone(refused.list)
 }

@@ -26,25 +26,25 @@ type registration struct {
 	// declaredAs is the id of the declaration that applies; see Dealer.declaredID.
 	declaredAs wamp.ID
 	// id is the procedure's local id on this router. It stays reserved until the registration is removed.
-	id             wamp.ID
-	given          wamp.ID // the id sent in REGISTERED; 0 until then
-	uri            string
-	match          wamp.Match
-	answer         atomic.Pointer[access.Answer]
-	confirmed      bool   // REGISTERED was written
-	requests       int    // REGISTERs without an answer from the cluster
-	forwardTimeout bool   // the callee enforces the timeouts of calls
-	discloseCaller bool   // the callee requested the identity of callers
-	anonymous      bool   // the callee lacks the permission to see who calls
-	asked          int    // the concurrency that the callee requested; 0 is no limit
-	limit          int    // the effective limit, see Dealer.concurrencyLimit
-	open           int    // open invocations
-	invoked        uint32 // total number of invocations
-	overdue        int    // open invocations that have timed out
+	id               wamp.ID
+	given            wamp.ID // the id sent in REGISTERED; 0 until then
+	uri              string
+	match            wamp.Match
+	authorizerAnswer atomic.Pointer[access.Answer]
+	confirmed        bool   // REGISTERED was written
+	pendingRegisters int    // REGISTERs without an answer from the cluster
+	forwardTimeout   bool   // the callee enforces the timeouts of calls
+	discloseCaller   bool   // the callee requested the identity of callers
+	anonymous        bool   // the callee lacks the permission to see who calls
+	requestedLimit   int    // the concurrency that the callee requested; 0 is no limit
+	limit            int    // the effective limit, see Dealer.concurrencyLimit
+	open             int    // open invocations
+	invoked          uint32 // total number of invocations
+	overdue          int    // open invocations that have timed out
 	// reportsLoad is true if Realm.Ended must be called whenever a call ends; see cluster.Delivery.Reports.
-	reports bool
+	reportsLoad bool
 	// roomAwaited is true if the cluster must be notified once when the registration may accept more calls; see Client.Room.
-	awaited      bool
+	roomAwaited  bool
 	awaitsOutput bool // a goroutine is running reportWhenWritable
 	paused       bool // only the session's own calls are accepted; see Client.Pause
 	// removed is true once the registration has ended. Its open invocations are then counted in Dealer.Finishing.
@@ -59,15 +59,15 @@ type registration struct {
 	answeredAt backlog.Moment // time of the last answer; set only with outlier detection
 	served     *ServedCounts  // call statistics; nil if the procedure is not declared
 	// trafficCounts holds the statistics of the spec.traffic entry that matches the callee. It is nil without spec.traffic.
-	entry *ServedCounts
+	trafficCounts *ServedCounts
 	// recentDurations holds the durations of the last answered calls, other than streams.
-	latest      departure.Durations
-	history     *longcalls.History // call durations, for handovers; nil until the first call
-	queue       []*queuedCall
-	queuedBytes int
-	pool        *callsettings.Pool // overload settings; never nil
-	instance    *instanceLoad      // nil without instanceConcurrency
-	usage       *routerUsage       // nil unless queue.share is Time and queue.fairness is set
+	recentDurations departure.Durations
+	history         *longcalls.History // call durations, for handovers; nil until the first call
+	queue           []*queuedCall
+	queuedBytes     int
+	pool            *callsettings.Pool // overload settings; never nil
+	instance        *instanceLoad      // nil without instanceConcurrency
+	usage           *routerUsage       // nil unless queue.share is Time and queue.fairness is set
 }
 
 // registrationSize is the memory, in bytes, that a registration uses in the dealer and in its session's index, excluding its
@@ -78,37 +78,37 @@ const registrationSize = 372
 func (cl *calleeSide) Register(m *wamp.Message) {
 	s := cl.session
 	request := m.Request
-	refuse := func(uri, sentence string) { s.Refuse(wamp.Register, request, uri, sentence) }
+	refuse := func(uri, text string) { s.Refuse(wamp.Register, request, uri, text) }
 	options, err := parseRegister(m.Dict)
 	if err != nil {
 		refuse(wamp.ErrInvalidArgument, err.Error())
 		return
 	}
-	if err := cl.procedureURI(m.URI, options.match); err != nil {
+	if err := cl.checkProcedureURI(m.URI, options.match); err != nil {
 		refuse(wamp.ErrInvalidURI, err.Error())
 		return
 	}
 	decision, answer := s.Decide(access.Request{Action: auth.Register, Match: options.match, URI: m.URI}, m.Dict)
 	options.answer = answer
-	refuse = func(uri, sentence string) {
-		cl.noteRefusedRegistration(options.match, m.URI, sentence)
+	refuse = func(uri, text string) {
+		cl.noteRefusedRegistration(options.match, m.URI, text)
 		// A role that may not register the procedure learns nothing about its declaration.
 		mayHaveLease := answer != nil && answer.Err != nil
 		if decision.Allows(auth.Register) {
 			mayHaveLease = cl.dealer.realm.HasLease(options.match, m.URI)
 		}
-		cl.refuseRegister(request, uri, sentence, mayHaveLease)
+		cl.refuseRegister(request, uri, text, mayHaveLease)
 	}
 	if !decision.Allows(auth.Register) {
 		refuse(s.Denial(auth.Register, m.URI))
 		return
 	}
-	mayKnow := !options.discloseCaller || decision.Allows(auth.Disclose)
-	if !mayKnow && s.Crossbar() {
+	mayDisclose := !options.discloseCaller || decision.Allows(auth.Disclose)
+	if !mayDisclose && s.Crossbar() {
 		options.discloseCaller = false
-		mayKnow = true
+		mayDisclose = true
 	}
-	if !mayKnow {
+	if !mayDisclose {
 		refuse(wamp.ErrOptionDisallowedDiscloseMe, notDisclosed(s.Identity.Role.Name, "disclose_caller", m.URI))
 		return
 	}
@@ -118,7 +118,7 @@ func (cl *calleeSide) Register(m *wamp.Message) {
 		return
 	}
 	reg := cluster.Registration{
-		URI: strings.Clone(m.URI), Match: options.match, Invoke: options.invoke, Flags: options.flags(), Session: s.ID, Callee: cl.whole,
+		URI: strings.Clone(m.URI), Match: options.match, Invoke: options.invoke, Flags: options.flags(), Session: s.ID, Callee: cl.parent,
 		Via: s.Via(),
 	}
 	id, err := cl.beginRegister(reg.URI, &options)
@@ -178,15 +178,15 @@ func (cl *calleeSide) addRegistration(id wamp.ID, uri string, options *registerO
 		cl.applyOptions(reg, options)
 		cl.registrations[id] = reg
 	}
-	reg.requests++
+	reg.pendingRegisters++
 	return nil
 }
 
 // applyOptions applies the options of the latest REGISTER.
 func (cl *calleeSide) applyOptions(r *registration, o *registerOptions) {
-	r.asked = int(min(o.concurrency, math.MaxInt32))
+	r.requestedLimit = int(min(o.concurrency, math.MaxInt32))
 	cl.applyDeclaration(r)
-	r.answer.Store(o.answer)
+	r.authorizerAnswer.Store(o.answer)
 	r.forwardTimeout = o.forwardTimeout
 	r.discloseCaller = o.discloseCaller
 }
@@ -195,7 +195,7 @@ func (cl *calleeSide) applyOptions(r *registration, o *registerOptions) {
 // meanwhile.
 func (cl *calleeSide) finishRegister(via *backlog.Via, id, request wamp.ID, reg *cluster.Registration, options *registerOptions, err error) {
 	defer cl.session.EndChange()
-	cl.registered(via, id, request, options, err)
+	cl.answerRegister(via, id, request, options, err)
 	switch {
 	case err == nil:
 		cl.Recheck(id, reg.Match, reg.URI)
@@ -206,39 +206,39 @@ func (cl *calleeSide) finishRegister(via *backlog.Via, id, request wamp.ID, reg 
 
 // answerRegister sends REGISTERED, or ERROR if err is set. It then writes the calls that were queued for the registration,
 // or returns them to the cluster.
-func (cl *calleeSide) registered(via *backlog.Via, id, request wamp.ID, options *registerOptions, err error) {
+func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, options *registerOptions, err error) {
 	cl.mu.Lock()
 	reg := cl.registrations[id]
 	if cl.gone || reg == nil {
 		cl.mu.Unlock()
 		return
 	}
-	reg.requests--
+	reg.pendingRegisters--
 	if err != nil {
 		if refusal := refusalOf(err); refusal != nil {
 			cl.refuseRegister(request, refusal.URI, refusal.Message, cl.dealer.realm.HasLease(reg.match, reg.uri))
 		}
 	} else {
 		reg.confirmed = true
-		cl.giveID(reg)
+		cl.assignGivenID(reg)
 		cl.applyOptions(reg, options)
 		_ = send(cl.session, via, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.given})
 	}
 	cl.dispatch(reg)
-	var back []*queuedCall
-	if !reg.confirmed && reg.requests == 0 {
-		back = cl.remove(id)
+	var queued []*queuedCall
+	if !reg.confirmed && reg.pendingRegisters == 0 {
+		queued = cl.remove(id)
 	}
-	cl.ends(reg)
+	cl.noteLoadChange(reg)
 	cl.unlock(nil)
-	cl.returnCalls(back)
+	cl.returnCalls(queued)
 }
 
 // remove removes a registration and returns its queued calls, unless another REGISTER for it is in
 // progress. Called with mu held.
 func (cl *calleeSide) remove(id wamp.ID) []*queuedCall {
 	reg := cl.registrations[id]
-	if reg == nil || reg.requests > 0 {
+	if reg == nil || reg.pendingRegisters > 0 {
 		return nil
 	}
 	delete(cl.registrations, id)
@@ -258,14 +258,14 @@ func (cl *calleeSide) Unregister(m *wamp.Message) {
 		cl.session.Refuse(wamp.Unregister, request, wamp.ErrNoSuchRegistration, fmt.Sprintf("this session has no registration %d", m.ID))
 		return
 	}
-	if cl.whole.callsOpen.Load() > 0 {
-		cl.dealer.realm.AwaitCalls(cl.session.Context(), cl.session.Via(), &cl.whole.order, id)
+	if cl.parent.callsOpen.Load() > 0 {
+		cl.dealer.realm.AwaitCalls(cl.session.Context(), cl.session.Via(), &cl.parent.order, id)
 	}
 	cl.session.BeginChange()
-	cl.dealer.realm.Unregister(cl.session.ID, id, func(err error) { cl.unregistered(id, request, err) })
+	cl.dealer.realm.Unregister(cl.session.ID, id, func(err error) { cl.answerUnregister(id, request, err) })
 }
 
-func (cl *calleeSide) unregistered(id, request wamp.ID, err error) {
+func (cl *calleeSide) answerUnregister(id, request wamp.ID, err error) {
 	defer cl.session.EndChange()
 	cl.mu.Lock()
 	if cl.gone {
@@ -281,10 +281,10 @@ func (cl *calleeSide) unregistered(id, request wamp.ID, err error) {
 	}
 	reg := cl.registrations[id]
 	busy := reg != nil && reg.open > 0 && (reg.match != wamp.Exact || cl.policyOf(&invocation{registration: reg}) == callsettings.End)
-	back := cl.remove(id)
+	queued := cl.remove(id)
 	_ = send(cl.session, nil, wamp.Message{Type: wamp.Unregistered, Request: request})
 	cl.mu.Unlock()
-	cl.returnCalls(back)
+	cl.returnCalls(queued)
 	// End the calls whose duringHandover is End. This also covers pools, which have no handover.
 	if busy {
 		cl.EndStreams(cl.Unfinished(id, time.Time{}).Ending, contract.EndedByPolicy)
@@ -303,8 +303,8 @@ func refusalOf(err error) *cluster.Error {
 	return refusal
 }
 
-// procedureURI checks the URI or the pattern that a client registers.
-func (cl *calleeSide) procedureURI(uri string, match cluster.Match) error {
+// checkProcedureURI checks the URI or the pattern that a client registers.
+func (cl *calleeSide) checkProcedureURI(uri string, match cluster.Match) error {
 	if err := cl.session.CheckURI(uri, match); err != nil {
 		return err
 	}

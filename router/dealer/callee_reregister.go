@@ -83,14 +83,14 @@ func (cl *calleeSide) removeOthers(ctx context.Context, id wamp.ID, registered b
 	if cl.session.Crossbar() {
 		reason = "wamp.error.unregistered"
 	}
-	var told time.Time
+	var requestedAt time.Time
 	for ctx.Err() == nil {
 		others, own := cl.olderCallees(id)
 		if len(others) == 0 || registered && !own {
 			return
 		}
-		if cl.dealer.meta != nil && time.Since(told) >= forceRemoveEvery {
-			told = time.Now()
+		if cl.dealer.meta != nil && time.Since(requestedAt) >= forceRemoveEvery {
+			requestedAt = time.Now()
 			for _, callee := range others {
 				cl.dealer.meta.RemoveCallee(id, callee, reason)
 			}

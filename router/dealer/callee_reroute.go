@@ -26,7 +26,7 @@ func (cl *calleeSide) copyDelivery(reg *registration, d *cluster.Delivery, term 
 	if reroute {
 		size += d.Payload.Size()
 	}
-	took, err := cl.reserve(d, size)
+	reserved, err := cl.reserve(d, size)
 	if err != nil && reroute && trackerOf(d.Caller) == nil {
 		return nil, nil
 	}
@@ -36,7 +36,7 @@ func (cl *calleeSide) copyDelivery(reg *registration, d *cluster.Delivery, term 
 	k := deliveryCopies.Get().(*deliveryCopy)
 	k.term = term
 	k.reroute = reroute
-	k.memory = took
+	k.memory = reserved
 	tried := append(k.delivery.Tried[:0], d.Tried...)
 	k.delivery = *d
 	k.delivery.Via = nil

@@ -21,7 +21,7 @@ func (cl *calleeSide) Room(registration wamp.ID) (int, error) {
 	if cl.gone || cl.quiescing || reg == nil || !cl.session.Open() {
 		return 0, cluster.ErrGone
 	}
-	reg.awaited = true
+	reg.roomAwaited = true
 	switch {
 	case reg.paused, reg == cl.inGap():
 		return 0, waiting.ErrPaused
@@ -30,7 +30,7 @@ func (cl *calleeSide) Room(registration wamp.ID) (int, error) {
 	case cl.session.Full():
 		if !reg.awaitsOutput {
 			reg.awaitsOutput = true
-			go cl.reportOutput(reg)
+			go cl.reportWhenWritable(reg)
 		}
 		return 0, cluster.ErrBusy
 	}
@@ -50,13 +50,13 @@ func (r *registration) ownRoom() int {
 
 // reportWhenWritable waits until the connection's send buffer is no longer full, and then notifies the cluster that reg can
 // accept calls.
-func (cl *calleeSide) reportOutput(reg *registration) {
+func (cl *calleeSide) reportWhenWritable(reg *registration) {
 	if cl.session.WaitRoom(cl.session.Context()) != nil {
 		return
 	}
 	cl.mu.Lock()
 	reg.awaitsOutput = false
-	cl.ends(reg)
+	cl.noteLoadChange(reg)
 	cl.unlock(nil)
 }
 
@@ -68,7 +68,7 @@ func (cl *calleeSide) Pause(registration wamp.ID, paused bool) {
 	reg := cl.registrations[registration]
 	if reg != nil && reg.paused != paused {
 		reg.paused = paused
-		cl.ends(reg)
+		cl.noteLoadChange(reg)
 	}
 	cl.unlock(nil)
 }

@@ -26,7 +26,7 @@ type ServedCounts struct {
 }
 
 // updateServedCounts creates r.served if id is a declared procedure, and clears it otherwise. Existing counts are kept.
-func (r *registration) measure(d *Dealer, id wamp.ID) {
+func (r *registration) updateServedCounts(d *Dealer, id wamp.ID) {
 	all := d.figures.Load()
 	declared := all != nil && all.byID[id] != nil
 	switch {
@@ -41,7 +41,7 @@ func (r *registration) measure(d *Dealer, id wamp.ID) {
 
 // countAnswered adds the callee's final answer to the statistics. It returns the time since the INVOCATION, or 0 if that is
 // unknown or the call is already counted. Called with mu held.
-func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
+func (i *invocation) countAnswered(via *backlog.Via, failed bool) time.Duration {
 	if i.since == 0 || i.counted {
 		return 0
 	}
@@ -54,7 +54,7 @@ func (i *invocation) answered(via *backlog.Via, failed bool) time.Duration {
 	}
 	i.noteAnswered(d, failed)
 	if !i.streamed {
-		i.registration.latest.Add(d)
+		i.registration.recentDurations.Add(d)
 	}
 	return d
 }
@@ -71,7 +71,7 @@ func (i *invocation) observe(via *backlog.Via, failed bool) time.Duration {
 }
 
 // countInterrupted adds a call that ends without an answer to the statistics. Called with mu held.
-func (i *invocation) interrupted(reason string) {
+func (i *invocation) countInterrupted(reason string) {
 	i.noteInterrupted()
 	if i.since == 0 || i.registration.served == nil {
 		return

@@ -111,7 +111,7 @@ func (cl *calleeSide) Drop(why string) {
 	go cl.session.Expire(why)
 }
 
-var _ contract.Doubtable = (*Client)(nil)
+var _ contract.Suspectable = (*Client)(nil)
 
 // SetLivenessDoubt sets the action to take if the session does not answer its current ping. It implements
 // contract.Suspectable.

@@ -21,7 +21,7 @@ import (
 const (
 	// baseCountsQuota is the fixed part of a service's quota of ServedCounts. It is enough for ten procedures with the
 	// maximum number of spec.traffic entries.
-	leastCounts = 650
+	baseCountsQuota = 650
 	// countsPerProcedure is the amount by which each procedure raises its service's quota of ServedCounts.
 	countsPerProcedure = 4
 )
@@ -39,7 +39,7 @@ type trafficGroup struct {
 	// entries lists the field instances of each spec.traffic entry, and "" for the callees that match no entry.
 	entries []string
 	// quota is how many more ServedCounts may be allocated for individual procedures of the group.
-	room      atomic.Int64
+	quota     atomic.Int64
 	remainder *countsByEntry
 }
 
@@ -124,7 +124,7 @@ func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed boo
 			old := before[id]
 			if old != nil {
 				figures.own = old.own
-				group.room.Add(-int64(old.own.keep(group.entries)))
+				group.quota.Add(-int64(old.own.keep(group.entries)))
 			}
 			changed = changed || old == nil || old.group.remainder != group.remainder || !slices.Equal(old.group.traffic.Rules, traffic.Rules)
 			now[id] = figures
@@ -141,7 +141,7 @@ func newTrafficGroup(traffic *registry.Traffic, procedures int) *trafficGroup {
 	}
 	slices.Sort(group.entries)
 	group.entries = slices.Compact(group.entries)
-	group.room.Store(int64(leastCounts + countsPerProcedure*procedures))
+	group.quota.Store(int64(baseCountsQuota + countsPerProcedure*procedures))
 	return group
 }
 
@@ -196,7 +196,7 @@ func (cl *calleeSide) entryCounts(id wamp.ID) *ServedCounts {
 	if rule >= 0 {
 		entry = group.traffic.Rules[rule].Instances
 	}
-	own := figures.own.get(entry, func() bool { return group.room.Add(-1) >= 0 })
+	own := figures.own.get(entry, func() bool { return group.quota.Add(-1) >= 0 })
 	if own != nil {
 		return own
 	}
@@ -206,7 +206,7 @@ func (cl *calleeSide) entryCounts(id wamp.ID) *ServedCounts {
 // countForEntry adds an ended call to the statistics of its spec.traffic entry, unless the call was counted when it timed
 // out. Called with mu held.
 func (i *invocation) countForEntry(took time.Duration, failed bool) {
-	entry := i.registration.entry
+	entry := i.registration.trafficCounts
 	if entry == nil || i.overdue || i.addressed {
 		return
 	}
@@ -221,7 +221,7 @@ func (i *invocation) countForEntry(took time.Duration, failed bool) {
 // countTimeoutForEntry adds a timeout to the statistics of the call's spec.traffic entry. That cannot wait for the answer,
 // because a frozen callee never answers. Called with mu held.
 func (i *invocation) countTimeoutForEntry() {
-	entry := i.registration.entry
+	entry := i.registration.trafficCounts
 	if entry != nil && !i.addressed {
 		entry.Times.Observe(i.age())
 		entry.TimedOut.Add(1)

@@ -16,7 +16,7 @@ import (
 
 // minUnansweredAge is how long a call must have been at its callee for a caller's giving up to count against the callee.
 // Even a healthy callee may be too slow for a caller that gives up sooner.
-const minPatience = 3 * time.Second
+const minUnansweredAge = 3 * time.Second
 
 // unansweredCalls tracks the calls of a registration that callers have given up since the callee's last answer.
 type unansweredCalls struct {
@@ -48,13 +48,13 @@ func (cl *calleeSide) countUnanswered(inv *invocation, timeout time.Duration, fa
 		failures = 1
 	}
 	r := inv.registration
-	if inv.age() < minPatience || inv.streamed || inv.killed || inv.period != r.health.Period() {
+	if inv.age() < minUnansweredAge || inv.streamed || inv.killed || inv.period != r.health.Period() {
 		return failures
 	}
 	now := backlog.Now()
 	answeredAt := cl.lastAnswer()
 	silent := min(inv.age(), time.Duration(now-answeredAt))
-	if silent < minPatience || cl.whole.awaitsNestedCall(inv, now) {
+	if silent < minUnansweredAge || cl.parent.awaitsNestedCall(inv, now) {
 		return failures
 	}
 	if r.unanswered == nil || r.unanswered.period != inv.period || r.unanswered.until < answeredAt {

@@ -22,7 +22,7 @@ func (a *afterUnlock) take() (work afterUnlock) {
 }
 
 // ensureAfterUnlock returns the list of work to do once mu is released, and creates it if necessary. Called with mu held.
-func (cl *calleeSide) deferred() *afterUnlock {
+func (cl *calleeSide) ensureAfterUnlock() *afterUnlock {
 	if cl.after == nil {
 		cl.after = &afterUnlock{}
 	}
@@ -31,10 +31,10 @@ func (cl *calleeSide) deferred() *afterUnlock {
 
 // noteLoadChange records that reg may be able to accept more calls. If the cluster needs to know, unlock notifies it. Called
 // with mu held.
-func (cl *calleeSide) ends(reg *registration) {
-	if reg.reports || reg.awaited || reg.instance != nil {
-		reg.awaited = false
-		after := cl.deferred()
+func (cl *calleeSide) noteLoadChange(reg *registration) {
+	if reg.reportsLoad || reg.roomAwaited || reg.instance != nil {
+		reg.roomAwaited = false
+		after := cl.ensureAfterUnlock()
 		after.ended = append(after.ended, reg.id)
 	}
 }

@@ -60,7 +60,7 @@ func (cl *calleeSide) Usage(registration wamp.ID, router string) (usage contract
 	if reg == nil || reg.usage == nil {
 		return usage
 	}
-	reg.awaited = true
+	reg.roomAwaited = true
 	if found := reg.usage.byRouter[router]; found != nil {
 		usage = *found
 	}
@@ -71,7 +71,7 @@ func (cl *calleeSide) Usage(registration wamp.ID, router string) (usage contract
 // postponeLoadReport keeps unlock from reporting the end of inv to the cluster, if the registration tracks usage by router.
 // If it returns true, call Realm.Ended after sending the answer. In the opposite order, the caller's router would assign the
 // freed place in the concurrency limit while it still counts the place as used by that caller. Called with mu held.
-func (cl *calleeSide) withholdRoom(inv *invocation) bool {
+func (cl *calleeSide) postponeLoadReport(inv *invocation) bool {
 	reg := inv.registration
 	if reg == nil || reg.usage == nil || cl.after == nil {
 		return false

@@ -13,7 +13,7 @@ import (
 
 // setAddressee stores in c the session id of the callee that the CALL's options name. If the option is invalid or not
 // permitted, it refuses the call and returns false.
-func (cl *callerSide) address(c *call, m *wamp.Message) bool {
+func (cl *callerSide) setAddressee(c *call, m *wamp.Message) bool {
 	session, _ := m.Dict.Uint(addressed.Option)
 	// Refuse null too: ignoring the option would send the call to an unintended callee.
 	if session == 0 || wamp.ID(session) > wamp.MaxID {

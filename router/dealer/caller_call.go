@@ -28,12 +28,12 @@ type call struct {
 	uri string
 }
 
-func over(c *call) bool { return c.over.Load() }
+func hasEnded(c *call) bool { return c.ended.Load() }
 
 // Room implements cluster.Caller.
 func (c *call) Room() cluster.Waiter {
 	if c.client.session.FarBehind() {
-		return c.client.whole
+		return c.client.parent
 	}
 	return nil
 }
@@ -41,7 +41,7 @@ func (c *call) Room() cluster.Waiter {
 // end records that the call has ended. It returns false when the call had ended before. If it returns true,
 // callerSide.callEnded must be called after the answer was sent: a session that leaves waits for that.
 func (c *call) end() bool {
-	if c.over.Swap(true) {
+	if c.ended.Swap(true) {
 		return false
 	}
 	c.dropCopy()
@@ -96,8 +96,8 @@ func (c *call) finishAs(uri string, a *cluster.Answer) {
 }
 
 // countFinal counts the final answer. err is the result of sending it.
-func (c *call) countFinal(via *backlog.Via, how Outcome, uri string, served time.Duration, err error) {
-	if err == nil && how == OK {
+func (c *call) countFinal(via *backlog.Via, outcome Outcome, uri string, served time.Duration, err error) {
+	if err == nil && outcome == OK {
 		c.countAnswer(&c.client.results)
 		c.measure(via, OK, served)
 		return
@@ -106,7 +106,7 @@ func (c *call) countFinal(via *backlog.Via, how Outcome, uri string, served time
 	if isRefusal(err) || errors.Is(err, errPassthru) {
 		c.measureError(via, Refused, refusalURI(err), served)
 	} else {
-		c.measureError(via, how, uri, served)
+		c.measureError(via, outcome, uri, served)
 	}
 }
 

@@ -21,10 +21,10 @@ func (c *call) mustDefer(via *backlog.Via, m *wamp.Message) bool {
 // so that a stopping router waits for it.
 func (c *call) deferAnswer(m *wamp.Message, a *cluster.Answer) {
 	uri := strings.Clone(m.URI)
-	how := outcomeOf(a, c.killed.Load())
+	outcome := outcomeOf(a, c.killed.Load())
 	served := a.Served
 	done := func(err error) *wamp.Message {
-		c.countFinal(nil, how, uri, served, err)
+		c.countFinal(nil, outcome, uri, served, err)
 		c.client.callEnded()
 		return c.replacement(err)
 	}

@@ -11,15 +11,15 @@ import (
 // identity caches the INVOCATION.Details that are the same for all calls of a session: its trust
 // level, and the caller's identity where it is always disclosed.
 type identity struct {
-	rules   *auth.Realm
-	trust   uint64
-	trusted bool
-	plain   wamp.Dict
-	named   wamp.Dict // the details with the caller's identity; empty until first needed
+	rules     *auth.Realm
+	trust     uint64
+	trusted   bool
+	plain     wamp.Dict
+	disclosed wamp.Dict // the details with the caller's identity; empty until first needed
 }
 
-// discloseAsDeclared sets the INVOCATION.Details of a call without options.
-func (cl *callerSide) discloseAsDeclared(may auth.Action) {
+// setDefaultDetails sets the INVOCATION.Details of a call without options.
+func (cl *callerSide) setDefaultDetails(may auth.Action) {
 	rules := cl.session.Access.Load()
 	if rules != cl.identity.rules {
 		cl.identity = identity{rules: rules}
@@ -34,13 +34,13 @@ func (cl *callerSide) discloseAsDeclared(may auth.Action) {
 		cl.call.Details = cl.identity.plain
 		return
 	}
-	if len(cl.identity.named.Raw) == 0 {
+	if len(cl.identity.disclosed.Raw) == 0 {
 		w := wamp.StartDict(cl.session.Format(), nil)
 		cl.writeIdentity(&w, true)
-		cl.identity.named = w.Dict()
+		cl.identity.disclosed = w.Dict()
 	}
 	cl.call.Flags |= cluster.Disclosed
-	cl.call.Details = cl.identity.named
+	cl.call.Details = cl.identity.disclosed
 }
 
 // writeIdentity writes the caller's identity, if it is disclosed, and its trust level.
@@ -88,8 +88,8 @@ func describe(c *cluster.Call, flags cluster.RegistrationFlags) (wamp.Dict, clus
 	if flags&cluster.DiscloseCaller == 0 {
 		return c.Details, nil
 	}
-	_, told := c.Details.Get("caller")
-	if told {
+	_, found := c.Details.Get("caller")
+	if found {
 		return c.Details, nil
 	}
 	s := caller.client.session

@@ -15,14 +15,14 @@ func (cl *callerSide) figuresOf(uri string) *Figures {
 	switch {
 	case all == nil:
 		return nil
-	case cl.measured == all && cl.measuredLast.URI == uri:
-		return cl.measuredLast
+	case cl.cachedFrom == all && cl.cachedFigures.URI == uri:
+		return cl.cachedFigures
 	}
 	best := all.exact[uri]
 	switch {
 	case best != nil && !all.shared[best]:
-		cl.measured = all
-		cl.measuredLast = best
+		cl.cachedFrom = all
+		cl.cachedFigures = best
 		return best
 	case best == nil && all.patterns != nil:
 		best, _ = all.patterns.Best(uri)
@@ -70,16 +70,16 @@ func outcomeOf(a *cluster.Answer, killed bool) Outcome {
 
 // measure records an ended call in its trace span and its procedure's statistics, and in the call log if it failed or was
 // slow.
-func (c *call) measure(via *backlog.Via, how Outcome, served time.Duration) {
-	c.measureError(via, how, "", served)
+func (c *call) measure(via *backlog.Via, outcome Outcome, served time.Duration) {
+	c.measureError(via, outcome, "", served)
 }
 
 // measureError is like measure, and also records the error URI that the caller received.
-func (c *call) measureError(via *backlog.Via, how Outcome, errorURI string, served time.Duration) {
+func (c *call) measureError(via *backlog.Via, outcome Outcome, errorURI string, served time.Duration) {
 	if c.extras != nil && c.extras.span != nil {
 		word := ""
-		if how != OK {
-			word = how.String()
+		if outcome != OK {
+			word = outcome.String()
 		}
 		c.extras.span.EndWithURI(word, errorURI)
 	}
@@ -88,10 +88,10 @@ func (c *call) measureError(via *backlog.Via, how Outcome, errorURI string, serv
 	}
 	took := time.Duration(via.Now() - c.since)
 	if c.figures != nil {
-		c.figures.count(via, how, took, served)
+		c.figures.count(via, outcome, took, served)
 	}
-	endedByPolicy := how == Canceled && errorURI != "" && !c.killed.Load()
-	if !endedByPolicy && (how != OK || took > c.figures.slowAfter()) {
-		c.record(how, errorURI, took, served)
+	endedByPolicy := outcome == Canceled && errorURI != "" && !c.killed.Load()
+	if !endedByPolicy && (outcome != OK || took > c.figures.slowAfter()) {
+		c.record(outcome, errorURI, took, served)
 	}
 }

@@ -18,7 +18,7 @@ import (
 
 // HandBackCall refuses a CALL as not executed, because its session is ending or moving to another router.
 func (cl *callerSide) HandBackCall(m *wamp.Message, text string) {
-	cl.unhandledCall(m, wamp.ErrUnavailable).finish(cl.handedBack(m.URI, text))
+	cl.unhandledCall(m, wamp.ErrUnavailable).finish(cl.handBackAnswer(m.URI, text))
 }
 
 // HandBackWaitingCalls refuses the queued calls of a client that will repeat them in its new session, and returns their URIs
@@ -27,7 +27,7 @@ func (cl *callerSide) HandBackWaitingCalls(text string) (calls []ages.Call) {
 	now := time.Now()
 	moment := backlog.Now()
 	for _, c := range cl.withdrawCalls(cl.dealer.realm.Withdraw) {
-		a := cl.handedBack(c.uri, text)
+		a := cl.handBackAnswer(c.uri, text)
 		since := c.InheritedSince()
 		if since.IsZero() {
 			since = now.Add(time.Duration(c.since - moment))
@@ -47,7 +47,7 @@ func (cl *callerSide) HandBackWaitingCalls(text string) (calls []ages.Call) {
 
 // handBackAnswer returns the error for a call of uri that is not executed because its session is ending or moving to another
 // router.
-func (cl *callerSide) handedBack(uri, text string) *cluster.Answer {
+func (cl *callerSide) handBackAnswer(uri, text string) *cluster.Answer {
 	a := notExecuted(wamp.ErrUnavailable, text)
 	if !cl.session.Has(session.CallerOrderedRepeats) {
 		return a

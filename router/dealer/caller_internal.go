@@ -49,7 +49,7 @@ func (c *internalCall) Refusal(string) *cluster.Error { return nil }
 
 // Answer implements cluster.Caller.
 func (c *internalCall) Answer(a *cluster.Answer) {
-	if a.Lost && c.resend(c.dealer, a) || a.Progress || c.over.Swap(true) {
+	if a.Lost && c.resend(c.dealer, a) || a.Progress || c.ended.Swap(true) {
 		return
 	}
 	c.dropCopy()
@@ -77,9 +77,9 @@ func (d *Dealer) CallInternal(ctx context.Context, procedure string, args []any,
 		return nil, nil, fmt.Errorf("calling %s: %w", procedure, err)
 	}
 	c := &internalCall{dealer: d, answer: make(chan internalAnswer, 1)}
-	took := reservation{c.Memory(), copyHead + payload.Size()}
-	took.budget.Force(took.bytes)
-	defer took.release()
+	reserved := reservation{c.Memory(), copyOverhead + payload.Size()}
+	reserved.budget.Force(reserved.bytes)
+	defer reserved.release()
 	request := cluster.Call{URI: procedure, Caller: c, Payload: payload, Describe: describe, Must: true}
 	for waiter := d.realm.Call(&request); waiter != nil; waiter = d.realm.Call(&request) {
 		_ = waiter.WaitRoom(ctx)
@@ -92,7 +92,7 @@ func (d *Dealer) CallInternal(ctx context.Context, procedure string, args []any,
 		return got.args, got.kwargs, got.err
 	case <-ctx.Done():
 	}
-	if !c.over.Swap(true) {
+	if !c.ended.Swap(true) {
 		c.dropCopy()
 		c.interrupt(d.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrTimeout})
 	}

@@ -25,7 +25,7 @@ func (cl *callerSide) admitCall() bool {
 		cl.skipCallWait = false
 		return true
 	}
-	if !cl.skipCallWait && !cl.whole.hasInvocations() {
+	if !cl.skipCallWait && !cl.parent.hasInvocations() {
 		cl.skipCallWait = !cl.awaitCallEnd(limit)
 	}
 	return int64(cl.callsOpen.Load()) < limit*refusalFactor
@@ -36,12 +36,12 @@ func (cl *callerSide) awaitCallEnd(limit int64) bool {
 	cl.awaitsCallEnd.Store(true)
 	defer cl.awaitsCallEnd.Store(false)
 	cl.session.Via().BeforeWait()
-	late := time.NewTimer(callEndWait)
-	defer late.Stop()
+	timeout := time.NewTimer(callEndWait)
+	defer timeout.Stop()
 	for int64(cl.callsOpen.Load()) >= limit {
 		select {
 		case <-cl.callEnds:
-		case <-late.C:
+		case <-timeout.C:
 			return false
 		case <-cl.session.Context().Done():
 			return false
@@ -61,7 +61,7 @@ func (cl *callerSide) callEnded() {
 	}
 }
 
-func (cl *callerSide) tooManyCalls(request wamp.ID) {
+func (cl *callerSide) refuseTooManyCalls(request wamp.ID) {
 	cl.dealer.counts.refusedCalls.Add(1)
 	cl.refuseCall(request, wamp.ErrUnavailable, fmt.Sprintf(
 		"%d calls of this session are in flight: wait for answers before calling again", cl.callsOpen.Load()))

@@ -14,11 +14,11 @@ import (
 // it.
 type shortage struct {
 	// refusedAt is when waitMemory last refused a call. Calls within callEndWait of that time are refused without waiting.
-	lacked backlog.Moment
+	refusedAt backlog.Moment
 	// baseline is the lowest memory use of the session's calls since the router's budget for calls ran out. exhaustedAt is
 	// when a call last found that budget exhausted. See mayUseSpare.
-	scarceFrom int64
-	scarceAt   backlog.Moment
+	baseline    int64
+	exhaustedAt backlog.Moment
 }
 
 // ensureShortage returns cl.shortage, and creates it at the first use.
@@ -38,8 +38,8 @@ func (c *call) Memory() *budget.Budget { return c.client.memory }
 func (cl *callerSide) Ready() bool {
 	cl.asksReady = true
 	used := cl.memory.Used()
-	cl.overdrawn = used > cl.dealer.memoryLimit || cl.overdrawn && used > cl.memory.Limit()
-	if !cl.overdrawn || cl.whole.hasInvocations() {
+	cl.overMemoryLimit = used > cl.dealer.memoryLimit || cl.overMemoryLimit && used > cl.memory.Limit()
+	if !cl.overMemoryLimit || cl.parent.hasInvocations() {
 		return true
 	}
 	if !cl.awaitsMemory.Swap(true) {
@@ -61,7 +61,7 @@ func (cl *callerSide) Ready() bool {
 // admitMemory waits while the calls of the session take too much memory. It returns false when the
 // call is to be refused.
 func (cl *callerSide) admitMemory() bool {
-	if !cl.skipMemoryWait && !cl.whole.hasInvocations() {
+	if !cl.skipMemoryWait && !cl.parent.hasInvocations() {
 		cl.session.Via().BeforeWait()
 		ctx, cancel := context.WithTimeout(cl.session.Context(), callEndWait)
 		defer cancel()
@@ -82,26 +82,26 @@ func (cl *callerSide) memoryExhausted() bool {
 // waitMemory waits until there may be memory for a copy of cl.call. It returns false if it has refused the call. A session
 // with open invocations waits at most briefly: its connection must be read, since its answers may free the memory.
 func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room) bool {
-	awaited := cl.whole.hasInvocations()
-	if room.Of(cl.memory) && !cl.memoryExhausted() && (awaited || cl.asksReady && !cl.session.Continues()) {
+	hasInvocations := cl.parent.hasInvocations()
+	if room.Of(cl.memory) && !cl.memoryExhausted() && (hasInvocations || cl.asksReady && !cl.session.Continues()) {
 		// The session may exceed its own memory limit, but not the router's.
-		size := copyHead + cl.call.Payload.Size()
+		size := copyOverhead + cl.call.Payload.Size()
 		room = cl.dealer.limits.Calls.Take(size)
 		if room == nil {
 			cl.dealer.limits.Calls.Give(size)
 			cl.call.Must = true
-			cl.overdrawn = true
+			cl.overMemoryLimit = true
 			return true
 		}
 	}
-	if !room.Of(cl.memory) && !room.OfFlow() && cl.mayUseSpare(copyHead+cl.call.Payload.Size()) {
+	if !room.Of(cl.memory) && !room.OfFlow() && cl.mayUseSpare(copyOverhead+cl.call.Payload.Size()) {
 		cl.call.Must = true
 		return true
 	}
-	if !awaited {
-		look, cancel := context.WithTimeout(ctx, memoryPoll)
+	if !hasInvocations {
+		pollCtx, cancel := context.WithTimeout(ctx, memoryPoll)
 		defer cancel()
-		if room.WaitRoom(look) != nil && cl.session.PeerClosed() {
+		if room.WaitRoom(pollCtx) != nil && cl.session.PeerClosed() {
 			// Stop waiting, so that the reader reaches the end of the closed connection. That ends the session's other
 			// calls, and frees their memory.
 			c.Answer(failure(wamp.ErrCanceled, "the client closed its connection while the call waited for memory"))
@@ -110,16 +110,16 @@ func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room
 		return true
 	}
 	s := cl.ensureShortage()
-	if !room.Of(cl.memory) && (s.lacked == 0 || time.Duration(backlog.Now()-s.lacked) > callEndWait) {
-		short, cancel := context.WithTimeout(ctx, awaitedWait)
+	if !room.Of(cl.memory) && (s.refusedAt == 0 || time.Duration(backlog.Now()-s.refusedAt) > callEndWait) {
+		short, cancel := context.WithTimeout(ctx, calleeMemoryWait)
 		defer cancel()
 		if room.WaitRoom(short) == nil {
 			return true
 		}
 	}
-	s.lacked = backlog.Now()
+	s.refusedAt = backlog.Now()
 	cl.dealer.counts.refusedMemory.Add(1)
-	cl.failWaiting(c, cl.noMemoryText(room)+": "+awaitAnswers)
+	cl.failWaiting(c, cl.noMemoryText(room)+": "+awaitAnswersAdvice)
 	return false
 }
 
@@ -130,14 +130,14 @@ func (cl *callerSide) mayUseSpare(size int) bool {
 	s := cl.ensureShortage()
 	used := cl.memory.Used()
 	now := backlog.Now()
-	if s.scarceAt == 0 || time.Duration(now-s.scarceAt) > calleeWait || used < s.scarceFrom {
-		s.scarceFrom = used
+	if s.exhaustedAt == 0 || time.Duration(now-s.exhaustedAt) > maxBlockTime || used < s.baseline {
+		s.baseline = used
 	}
-	s.scarceAt = now
-	return cl.asksReady && (used == s.scarceFrom || used+int64(size) <= s.scarceFrom+spareBytes) && cl.memory.Spare(size)
+	s.exhaustedAt = now
+	return cl.asksReady && (used == s.baseline || used+int64(size) <= s.baseline+spareBytes) && cl.memory.Spare(size)
 }
 
-const awaitAnswers = "wait for answers before calling again"
+const awaitAnswersAdvice = "wait for answers before calling again"
 
 // noMemoryText returns an error text that names the exhausted memory budget.
 func (cl *callerSide) noMemoryText(room *budget.Room) string {

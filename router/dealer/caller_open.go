@@ -63,7 +63,7 @@ func (cl *callerSide) ReadsStream(age time.Duration) bool {
 func (cl *callerSide) awaitsNestedCall(inv *invocation, now backlog.Moment) bool {
 	for _, c := range cl.calls.All() {
 		streams := c.extras != nil && c.extras.streamed.Load()
-		if c.Open() && !streams && c.since >= inv.since && time.Duration(now-c.since) >= minPatience/2 {
+		if c.Open() && !streams && c.since >= inv.since && time.Duration(now-c.since) >= minUnansweredAge/2 {
 			return true
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// callOptions reads CALL.Options into cl.call. It returns false when the call was refused.
-func (cl *callerSide) callOptions(m *wamp.Message, may auth.Action) bool {
+// parseCallOptions reads CALL.Options into cl.call. It returns false when the call was refused.
+func (cl *callerSide) parseCallOptions(m *wamp.Message, may auth.Action) bool {
 	var disclose, passthru, transparent, custom bool
 	var timeout uint64
 	var attribute string // the name of a ppt_ option that requires ppt_scheme
@@ -20,9 +20,9 @@ func (cl *callerSide) callOptions(m *wamp.Message, may auth.Action) bool {
 		var err error
 		switch key {
 		case "receive_progress":
-			err = cl.flag(key, value, cluster.ReceiveProgress)
+			err = cl.parseFlag(key, value, cluster.ReceiveProgress)
 		case "progress":
-			err = cl.flag(key, value, cluster.Progress)
+			err = cl.parseFlag(key, value, cluster.Progress)
 		case "disclose_me":
 			disclose, err = boolOption(key, value)
 		case "timeout":
@@ -101,7 +101,7 @@ func isTransactionHash(value wamp.Value) bool {
 	return ok && len(hash) <= maxTransactionHash
 }
 
-func (cl *callerSide) flag(key string, value wamp.Value, flag cluster.CallFlags) error {
+func (cl *callerSide) parseFlag(key string, value wamp.Value, flag cluster.CallFlags) error {
 	on, err := boolOption(key, value)
 	if on {
 		cl.call.Flags |= flag

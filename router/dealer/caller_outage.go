@@ -65,7 +65,7 @@ func (c *call) callerRetries(s *callCopy) bool {
 func (c *call) retryTimeLeft(s *callCopy) time.Duration {
 	left := outageRetryTime - time.Since(s.outageSince)
 	switch {
-	case c.extras == nil || c.extras.allowed == 0:
+	case c.extras == nil || c.extras.timeoutMillis == 0:
 		return left
 	case c.extras.hasOwnTimeout:
 		return millis(c.TimeoutLeft())

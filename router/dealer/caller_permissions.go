@@ -30,13 +30,13 @@ func (c *call) Refusal(procedure string) *cluster.Error {
 }
 
 // streamPermission holds the data for rechecking the permission of a progressive call while it runs.
-type stream struct {
+type streamPermission struct {
 	uri   string      // the called URI; empty if the call is not progressive
 	rules *auth.Realm // the realm's permissions at the last check
 }
 
-func (cl *callerSide) newStream(uri string) stream {
-	return stream{strings.Clone(uri), cl.session.Access.Load()}
+func (cl *callerSide) newStreamPermission(uri string) streamPermission {
+	return streamPermission{strings.Clone(uri), cl.session.Access.Load()}
 }
 
 // recheck returns why a progressive call is no longer allowed, or nil. Called with extras.mu held.

@@ -54,7 +54,7 @@ func (c *call) sendBacklog(ctx context.Context) {
 				break
 			}
 			if room.WaitRoom(ctx) != nil {
-				sleep(ctx, statePoll) // a connection has closed, so the call ends soon; do not spin
+				sleep(ctx, locationPoll) // a connection has closed, so the call ends soon; do not spin
 			}
 		}
 		c.Memory().Give(p.size())

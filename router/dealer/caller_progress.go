@@ -40,14 +40,14 @@ func (c *call) progress(a *cluster.Answer) {
 
 // abort ends a call whose progressive result cannot be sent to the caller. It calls sendError to notify the caller. Called
 // with extras.mu held.
-func (c *call) abort(errorURI string, tell func()) {
+func (c *call) abort(errorURI string, sendError func()) {
 	if !c.end() {
 		return
 	}
 	c.extras.stop()
 	c.client.failures.Add(1)
 	c.measureError(nil, Refused, errorURI, 0)
-	tell()
+	sendError()
 	c.client.callEnded()
 	// Interrupt on a new goroutine, since this code was called by the callee or the cluster, and the interruption calls back
 	// into them.
@@ -77,7 +77,7 @@ func progressDetails(s *session.Session, details wamp.Dict) wamp.Dict {
 
 // locationPoll is the interval at which a later message of a progressive call is retried while the call's location is
 // unknown.
-const statePoll = 5 * time.Millisecond
+const locationPoll = 5 * time.Millisecond
 
 // continueCall handles a later CALL of a progressive call (WAMP advanced profile, "Progressive Call Invocations"). The
 // message goes to the callee that got the first CALL, or is dropped if the call has ended.
@@ -121,10 +121,10 @@ func (c *call) forward(piece *cluster.Call) cluster.Waiter {
 	cl := c.callee.Load()
 	if cl != nil {
 		found, err := cl.deliverPiece(&cluster.Delivery{Caller: c, Payload: piece.Payload, Flags: piece.Flags, Must: piece.Must})
-		lacks, memory := errors.AsType[cluster.NoRoom](err)
+		noRoom, memory := errors.AsType[cluster.NoRoom](err)
 		switch {
 		case memory:
-			return lacks.Waiter
+			return noRoom.Waiter
 		case errors.Is(err, cluster.ErrBusy):
 			return cl
 		case found:
@@ -136,16 +136,16 @@ func (c *call) forward(piece *cluster.Call) cluster.Waiter {
 		return c.client.dealer.realm.Continue(number, piece)
 	}
 	if c.Open() {
-		return stateWait{} // the call is in transit, so its callee is not known yet
+		return locationWait{} // the call is in transit, so its callee is not known yet
 	}
 	return nil
 }
 
 // locationWait is a cluster.Waiter that sleeps briefly, for a call whose callee is not known yet.
-type stateWait struct{}
+type locationWait struct{}
 
 // WaitRoom implements cluster.Waiter.
-func (stateWait) WaitRoom(ctx context.Context) error {
-	sleep(ctx, statePoll)
+func (locationWait) WaitRoom(ctx context.Context) error {
+	sleep(ctx, locationPoll)
 	return ctx.Err()
 }

@@ -42,8 +42,8 @@ func (c *call) keepTraceID(details wamp.Dict) {
 }
 
 // record adds a failed or slow call to the call log. errorURI is the error that the caller received, or "".
-func (c *call) record(how Outcome, errorURI string, took, served time.Duration) {
-	cause, listed := c.causeOf(how, errorURI, took)
+func (c *call) record(outcome Outcome, errorURI string, took, served time.Duration) {
+	cause, listed := c.causeOf(outcome, errorURI, took)
 	if cause == calllog.GivenUp && (c.extras == nil || !c.extras.streamed.Load()) {
 		c.figures.countGivenUp()
 	}
@@ -62,16 +62,16 @@ func (c *call) record(how Outcome, errorURI string, took, served time.Duration) 
 
 // causeOf returns the cause under which the call appears in the call log, and false if it is not logged. A stream that has
 // begun is never logged as slow or as given up.
-func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause calllog.Cause, listed bool) {
+func (c *call) causeOf(outcome Outcome, errorURI string, took time.Duration) (cause calllog.Cause, listed bool) {
 	streamed := c.extras != nil && (c.extras.streamed.Load() || c.extras.pieces)
-	if (how == TimedOut || how == Canceled) && c.waitedForUnknownURI() {
+	if (outcome == TimedOut || outcome == Canceled) && c.waitedForUnknownURI() {
 		return calllog.UnknownURI, true
 	}
-	switch how {
+	switch outcome {
 	case OK:
 		return calllog.Slow, !streamed
 	case Canceled:
-		if c.isCutOff() {
+		if c.endedByDrain() {
 			return calllog.Lost, true
 		}
 		return calllog.GivenUp, !streamed && took >= view.GivenUpAfter
@@ -84,7 +84,7 @@ func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause 
 	case Unavailable:
 		return calllog.NoCallee, true
 	case NoCallee:
-		if c.isPromised() {
+		if c.expectsCallee() {
 			return calllog.NoCallee, true
 		}
 		return calllog.UnknownURI, true
@@ -97,27 +97,27 @@ func (c *call) causeOf(how Outcome, errorURI string, took time.Duration) (cause 
 
 // endedByDrain reports whether a canceled call has ended because the router's drainTimeout expired, and not because of a
 // CANCEL.
-func (c *call) isCutOff() bool {
+func (c *call) endedByDrain() bool {
 	return c.client.session.DrainTimedOut.Load() && !c.killed.Load()
 }
 
 // waitedForUnknownURI reports whether the call waited for a callee only because a service's pattern matches its URI,
 // although the service has no such procedure. The caller may give up before that wait ends.
 func (c *call) waitedForUnknownURI() bool {
-	return c.figures != nil && !c.isPromised() && c.client.dealer.realm.Serving(c.uri) == 0
+	return c.figures != nil && !c.expectsCallee() && c.client.dealer.realm.Serving(c.uri) == 0
 }
 
 // expectsCallee reports whether the called URI should have a callee: it is declared exactly, or it matches a declared
 // pattern and calllog.Past.Promises confirms it.
-func (c *call) isPromised() bool {
+func (c *call) expectsCallee() bool {
 	d := c.client.dealer
 	switch {
 	case c.figures == nil:
 		return false
-	case c.figures.Match == wamp.Exact || d.ended == nil:
+	case c.figures.Match == wamp.Exact || d.endedCalls == nil:
 		return true
 	}
-	return d.ended.Past.Promises(d.name, calllog.Pattern{Match: c.figures.Match, URI: c.figures.URI}, c.uri)
+	return d.endedCalls.Past.ExpectsCallee(d.name, calllog.Pattern{Match: c.figures.Match, URI: c.figures.URI}, c.uri)
 }
 
 // countAnswer increments total, except for calls of the lease procedures, which client libraries make automatically.
@@ -148,7 +148,7 @@ func (cl *callerSide) denyCall(m *wamp.Message) {
 	ended := calllog.Call{Cause: calllog.Denied, URI: m.URI, Error: errorURI, Role: string(*cl.role), Detail: text}
 	ended.AuthID = s.Identity.ProvenAuthID()
 	ended.Attributes = s.Identity.Attributes
-	log := cl.dealer.ended
+	log := cl.dealer.endedCalls
 	if log != nil && s.LastAnswer() == nil && log.Past.CouldCall(cl.dealer.name, ended.Role, ended.AuthID, ended.Attributes, m.URI) {
 		ended.Cause = calllog.PermissionRemoved
 	}
@@ -177,5 +177,5 @@ func (cl *callerSide) addEnded(ended *calllog.Call, figures *Figures) {
 		}
 		ended.Declared = &calllog.Pattern{Match: figures.Match, URI: figures.URI}
 	}
-	cl.dealer.ended.Add(ended)
+	cl.dealer.endedCalls.Add(ended)
 }

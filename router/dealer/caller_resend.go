@@ -38,15 +38,15 @@ var callCopies = sync.Pool{New: func() any { return new(callCopy) }}
 // Progressive calls are not copied, since more messages follow. Nor are calls that name their callee, since no other callee
 // may get them.
 func copyForResend(c *cluster.Call) cluster.Waiter {
-	at := trackerOf(c.Caller)
-	if at == nil || c.Lost > 0 || c.Flags&(cluster.Progress|cluster.Addressed) != 0 || at.copy.Load() != nil {
+	tracker := trackerOf(c.Caller)
+	if tracker == nil || c.Lost > 0 || c.Flags&(cluster.Progress|cluster.Addressed) != 0 || tracker.copy.Load() != nil {
 		return nil
 	}
-	took := reservation{c.Caller.Memory(), copyHead + len(c.URI) + len(c.Details.Raw) + c.Payload.Size()}
+	reserved := reservation{c.Caller.Memory(), copyOverhead + len(c.URI) + len(c.Details.Raw) + c.Payload.Size()}
 	if c.Must {
-		took.budget.Force(took.bytes)
+		reserved.budget.Force(reserved.bytes)
 	} else {
-		room := took.budget.Take(took.bytes)
+		room := reserved.budget.Take(reserved.bytes)
 		if room != nil {
 			return room
 		}
@@ -58,7 +58,7 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 		uri = strings.Clone(c.URI)
 	}
 	s.bytes = s.bytes[:0]
-	s.memory = took
+	s.memory = reserved
 	s.settings = c.Settings
 	if s.settings == nil { // a Cluster from outside this module can set only MaxAttempts
 		s.settings = &callsettings.Settings{MaxAttempts: int(c.MaxAttempts)}
@@ -67,14 +67,14 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	s.call.URI = uri
 	s.call.Payload = s.bytes.copyPayload(c.Payload)
 	s.call.Details.Raw = s.bytes.copy(c.Details.Raw)
-	at.storeCopy(s)
+	tracker.storeCopy(s)
 	return nil
 }
 
 // storeCopy keeps s for a resend, or releases s if the call has ended.
 func (c *callTracker) storeCopy(s *callCopy) {
 	c.copy.Store(s)
-	if c.over.Load() {
+	if c.ended.Load() {
 		c.dropCopy()
 	}
 }
@@ -116,7 +116,7 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 		a.Payload = textPayload(fmt.Sprintf("the call was lost with its callee %d times, and is not sent again (failover.maxAttempts)", s.losses))
 		return false
 	}
-	delay, again := s.suspect(why)
+	delay, again := s.countSuspicion(why)
 	if !again {
 		s.memory.release()
 		a.Payload = textPayload(d.giveUp(s, why))
@@ -147,7 +147,7 @@ func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 
 // countSuspicion records that the call may have ended its callee's session, unless why is empty. It returns the delay before
 // the call is resent, or false if the call is given up.
-func (s *callCopy) suspect(why suspicion) (delay time.Duration, again bool) {
+func (s *callCopy) countSuspicion(why suspicion) (delay time.Duration, again bool) {
 	if why == "" {
 		return 0, true
 	}

@@ -18,14 +18,14 @@ import (
 // calls that name their callee.
 type callExtras struct {
 	// mu keeps the answers in order: no progressive result follows the final one.
-	mu       sync.Mutex
-	progress bool // the caller accepts progressive results
-	pieces   bool // the caller sends the call in several CALL messages
-	stopped  bool
-	stream   stream        // for rechecking the permission of a progressive call
-	timeout  time.Duration // maximum time until the first result, and between results
-	allowed  uint32        // the timeout in milliseconds, without timeoutGrace
-	declared bool          // the timeout comes from the declaration, not from CALL.Options
+	mu            sync.Mutex
+	progress      bool // the caller accepts progressive results
+	pieces        bool // the caller sends the call in several CALL messages
+	stopped       bool
+	stream        streamPermission // for rechecking the permission of a progressive call
+	timeout       time.Duration    // maximum time until the first result, and between results
+	timeoutMillis uint32           // the timeout in milliseconds, without timeoutGrace
+	declared      bool             // the timeout comes from the declaration, not from CALL.Options
 	// hasOwnTimeout is true if CALL.Options has a timeout, even if the declared one is shorter.
 	hasOwnTimeout bool
 
@@ -94,9 +94,9 @@ func (c *call) startTimer() {
 func (c *call) TimeoutLeft() uint32 {
 	x := c.extras
 	if x.progress {
-		return x.allowed
+		return x.timeoutMillis
 	}
-	return uint32(max(1, int64(x.allowed)-time.Duration(backlog.Now()-x.started).Milliseconds()))
+	return uint32(max(1, int64(x.timeoutMillis)-time.Duration(backlog.Now()-x.started).Milliseconds()))
 }
 
 // expire ends a call whose timeout is over, and interrupts its callee.
@@ -171,7 +171,7 @@ func (m *callExtras) stop() {
 
 // stateAtTimeout reports whether a timed-out call was running at a callee. since is how long the call has run, or else how
 // long it has waited. It must be called before the call is interrupted.
-func (c *call) whereabouts() (running bool, since time.Duration) {
+func (c *call) stateAtTimeout() (running bool, since time.Duration) {
 	now := backlog.Now()
 	callee := c.callee.Load()
 	if callee != nil {
@@ -192,7 +192,7 @@ func (c *call) whereabouts() (running bool, since time.Duration) {
 // explainTimeout returns the part of a timeout's error text that says whether the call ran or waited, and for how long. It
 // logs a call that waited. A call that ran is logged by its callee's router.
 func (c *call) explainTimeout(withdrawn bool) string {
-	running, since := c.whereabouts()
+	running, since := c.stateAtTimeout()
 	since = since.Round(time.Millisecond)
 	if running {
 		return fmt.Sprintf("the call ran at a callee for %v", since)

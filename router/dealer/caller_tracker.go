@@ -10,7 +10,7 @@ import (
 // the field ended before it reads the location. Code that delivers a call stores the location before it reads ended. So a
 // call that has ended is interrupted wherever it is.
 type callTracker struct {
-	over atomic.Bool
+	ended atomic.Bool
 	// killed is true if the caller has canceled the call. With mode kill, the call stays open until the callee answers, but
 	// ends if it would be sent to another callee.
 	killed atomic.Bool
@@ -25,7 +25,7 @@ type callTracker struct {
 }
 
 // Open implements cluster.Caller.
-func (c *callTracker) Open() bool { return !c.over.Load() }
+func (c *callTracker) Open() bool { return !c.ended.Load() }
 
 // Sent implements cluster.Caller.
 func (c *callTracker) Sent(number uint64) {
@@ -38,7 +38,7 @@ func (c *callTracker) Sent(number uint64) {
 }
 
 // deliverable reports whether the call has neither ended nor been canceled.
-func (c *callTracker) deliverable() bool { return !c.over.Load() && !c.killed.Load() }
+func (c *callTracker) deliverable() bool { return !c.ended.Load() && !c.killed.Load() }
 
 // leftCallee records that the call is no longer at the local callee cl.
 func (c *callTracker) leftCallee(cl *calleeSide) {

@@ -46,7 +46,7 @@ func (cl *callerSide) CallsWaitUntil(t time.Time) bool {
 
 // Serving implements contract.Caller.
 func (c *call) Serving() bool {
-	_, invocations := c.client.whole.OpenCalls()
+	_, invocations := c.client.parent.OpenCalls()
 	return invocations > 0
 }
 

@@ -24,7 +24,7 @@ type Client struct {
 type connection struct {
 	// parent is the Client that embeds this connection. The cluster always gets the Client as its Callee, never the
 	// calleeSide alone.
-	whole   *Client
+	parent  *Client
 	dealer  *Dealer
 	session *session.Session
 	// memory is the budget for copies of calls. Above Dealer.memoryLimit the next call waits.
@@ -45,10 +45,10 @@ func (cl *Client) Forget() {
 // Join returns the dealer's state of a new session.
 func (d *Dealer) Join(s *session.Session) *Client {
 	cl := &Client{connection: connection{dealer: d, session: s, memory: budget.New(d.limits.CallMemory, d.limits.Calls)}}
-	cl.whole = cl
+	cl.parent = cl
 	cl.callerSide.connection = &cl.connection
 	cl.calleeSide.connection = &cl.connection
-	cl.calls.Forget = over
+	cl.calls.Forget = hasEnded
 	cl.role = new([]byte)
 	role := s.Identity.Role
 	if role != nil {
@@ -73,7 +73,7 @@ func (cl *Client) OpenCalls() (calls, invocations int) {
 func (cl *Client) Leave() {
 	cl.mu.Lock()
 	suspect, why := cl.findSuspect()
-	lost, back := cl.abandon()
+	lost, queued := cl.takeAllCalls()
 	for id := range cl.registrations {
 		cl.dealer.realm.ReleaseProcedureID(id)
 	}
@@ -83,7 +83,7 @@ func (cl *Client) Leave() {
 	cl.uris.Close()
 	cl.mu.Unlock()
 	cl.answerLost(lost, suspect, why)
-	cl.returnCalls(back)
+	cl.returnCalls(queued)
 	cl.leaveCalls()
 	if cl.callsOpen.Load() > 0 {
 		// Wait for the answers that are still being converted, since they are counted only when they are sent.

@@ -327,7 +327,7 @@ func TestCallThatFindsNoRoom(t *testing.T) {
 		began := time.Now()
 		p.Call(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri})
 		sent := p.conn.Sent()
-		if types(sent) != "ERROR" || sent[0].URI != wamp.ErrUnavailable || time.Since(began) != calleeWait {
+		if types(sent) != "ERROR" || sent[0].URI != wamp.ErrUnavailable || time.Since(began) != maxBlockTime {
 			t.Errorf("after %v: %s", time.Since(began), types(sent))
 		}
 	})
@@ -345,8 +345,8 @@ func TestCallerThatTakesNothingIsSlowedDown(t *testing.T) {
 		for i := range 5 {
 			p.Call(&wamp.Message{Type: wamp.Call, Request: wamp.ID(i + 1), URI: uri})
 		}
-		if took := time.Since(began); took != callerWait {
-			t.Errorf("five calls took %v, want one wait of %v", took, callerWait)
+		if took := time.Since(began); took != slowCallerWait {
+			t.Errorf("five calls took %v, want one wait of %v", took, slowCallerWait)
 		}
 	})
 }

@@ -332,7 +332,7 @@ func TestCallWithoutMemoryIsRefused(t *testing.T) {
 			after   time.Duration
 		}{
 			{map[string]any{"timeout": 200}, wamp.ErrTimeout, 200 * time.Millisecond},
-			{nil, wamp.ErrUnavailable, 200*time.Millisecond + calleeWait},
+			{nil, wamp.ErrUnavailable, 200*time.Millisecond + maxBlockTime},
 		} {
 			c.start("x.long", 7000, test.options)
 			synctest.Wait() // a timeout is answered by a goroutine of its own
@@ -396,7 +396,7 @@ func TestCalleeWithoutMemoryIsReadOn(t *testing.T) {
 		for range 100 {
 			c.start("x.queued", 2000, nil)
 		}
-		if _, failures := c.Answered(); time.Since(began) != awaitedWait || w.router.Used() > 33<<10 || failures < 80 {
+		if _, failures := c.Answered(); time.Since(began) != calleeMemoryWait || w.router.Used() > 33<<10 || failures < 80 {
 			t.Errorf("after %v, %d calls were refused and %d bytes are kept", time.Since(began), failures, w.router.Used())
 		}
 		close(c.todo)

@@ -53,7 +53,7 @@ type piece struct {
 	flags   cluster.CallFlags
 }
 
-func (p piece) size() int { return copyHead + p.payload.Size() }
+func (p piece) size() int { return copyOverhead + p.payload.Size() }
 
 // endedByPolicyKey is the keyword argument that marks the error of a call that was ended because its duringHandover is End.
 // The caller's router, which may not be the callee's, does not count such a call as failed.

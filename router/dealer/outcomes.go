@@ -8,8 +8,8 @@ func (f *Figures) Ended() (byOutcome [outcomes]uint64, late uint64) {
 		if s == nil {
 			continue
 		}
-		for how := range s.outcomes {
-			byOutcome[how] += s.outcomes[how].Load()
+		for outcome := range s.outcomes {
+			byOutcome[outcome] += s.outcomes[outcome].Load()
 		}
 		late += s.late.Load()
 	}

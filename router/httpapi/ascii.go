@@ -36,7 +36,7 @@ func (o *output) writeASCII(ctx context.Context, text []byte) bool {
 		if !o.write(ctx, chunk) {
 			return false
 		}
-		o.torn = len(text) > 0
+		o.partial = len(text) > 0
 	}
 	return true
 }

@@ -54,7 +54,7 @@ func (q *request) eventMode() eventMode {
 
 // normalizeWebhookHeaders makes an incoming webhook look like other requests: it moves an Origin that is only a host name to
 // WebHook-Request-Origin, and copies a token from the query to Authorization.
-func (q *request) adaptSender() {
+func (q *request) normalizeWebhookHeaders() {
 	if !q.isWebhook() {
 		return
 	}

@@ -33,7 +33,7 @@ type Credentials struct {
 	uri    string
 	// standardFallback verifies a Standard Webhooks signature that came in addition to the header of another scheme, or is
 	// nil. GitLab sends both if a webhook has a secret token and a signing token.
-	alsoStandard proof
+	standardFallback proof
 }
 
 // proof reports whether a request's signature or token is valid for secret and body.
@@ -46,8 +46,8 @@ func (c *Credentials) Check(ctx context.Context, rules *auth.Realm, a *auth.Atte
 		return rules.AdmitTicket(ctx, a, c.ticket)
 	case auth.WampCRA:
 		identity, err := c.checkSigned(rules, c.scheme, c.proves)
-		if err != nil && c.alsoStandard != nil {
-			return c.checkSigned(rules, v1alpha1.SchemeStandardWebhooks, c.alsoStandard)
+		if err != nil && c.standardFallback != nil {
+			return c.checkSigned(rules, v1alpha1.SchemeStandardWebhooks, c.standardFallback)
 		}
 		return identity, err
 	}
@@ -97,7 +97,7 @@ func (q *request) credentials() (c *Credentials, why string) {
 			return webhookOf(r, authID, time.Now())
 		}
 		if query.Has("key") || query.Has("signature") {
-			return signatureOf(query, q.target(query), time.Now())
+			return signatureOf(query, q.signedPath(query), time.Now())
 		}
 	}
 	header := r.Header.Get("Authorization")
@@ -132,7 +132,7 @@ var integer = regexp.MustCompile(`^[+-]?[0-9]{1,80}$`)
 
 // signedPath returns the line that precedes the body in the signed text: the path, with the query parameter match if there
 // is one. It returns "" for a request in Crossbar.io's format, whose URI is in the body.
-func (q *request) target(query url.Values) string {
+func (q *request) signedPath(query url.Values) string {
 	if q.operation.field != "" && q.uri == "" {
 		return ""
 	}
@@ -168,6 +168,6 @@ func signatureOf(query url.Values, target string, now time.Time) (c *Credentials
 	text := strings.TrimRight(strings.NewReplacer("+", "-", "/", "_").Replace(query.Get("signature")), "=")
 	signature, err := base64.RawURLEncoding.DecodeString(text)
 	return &Credentials{Method: auth.WampCRA, AuthID: key, scheme: v1alpha1.SchemeCrossbar, proves: func(secret, body []byte) bool {
-		return hmac.Equal(signature, sum(secret, head, body)) && err == nil
+		return hmac.Equal(signature, hmacSHA256(secret, head, body)) && err == nil
 	}}, ""
 }

@@ -23,8 +23,8 @@ import (
 const (
 	// keepAliveInterval is how often a stream of server-sent events carries a comment line, so that proxies do not close an
 	// idle stream.
-	aliveEvery   = 15 * time.Second
-	aliveComment = ":\n\n"
+	keepAliveInterval = 15 * time.Second
+	keepAliveComment  = ":\n\n"
 	// minRetry is the shortest reconnection delay that browsers are told to use. Random jitter of up to the same length is
 	// added, so that the clients of a stopping router do not all reconnect at once.
 	minRetry = 500 * time.Millisecond
@@ -155,19 +155,19 @@ func (q *request) postponeStream(status int) bool {
 
 // sendEvents sends events until the client disconnects or loses its permission, or the router drains.
 func (q *request) sendEvents(s *subscription) {
-	alive := time.NewTicker(aliveEvery)
+	alive := time.NewTicker(keepAliveInterval)
 	defer alive.Stop()
 	for q.output.flush(q.ctx) {
 		select {
 		case <-q.ctx.Done():
 			return
-		case <-q.server.leave:
+		case <-q.server.endStreams:
 			q.subscriber.SendPosition(s.match, s.topic)
 			q.sendWaiting()
 			return
 		case <-alive.C:
 			q.subscriber.SendPosition(s.match, s.topic)
-			if !q.write([]byte(aliveComment)) {
+			if !q.write([]byte(keepAliveComment)) {
 				return
 			}
 		case <-q.stream.ready:

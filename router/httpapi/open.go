@@ -54,7 +54,7 @@ func (q *request) recheck() {
 // Evict ends the streams and CloudEvents batches whose sessions v selects.
 func (r *Realm) Evict(v broker.Eviction) {
 	for _, q := range r.admitted.all() {
-		if q.lasting && v.Selects(q.session) {
+		if q.longLived && v.Selects(q.session) {
 			q.end(errRevoked)
 		}
 	}

@@ -25,7 +25,7 @@ type output struct {
 	w http.ResponseWriter
 	r *transport.Request
 	// partial is true while only a part of a text has been written. Only the request's goroutine uses it.
-	torn bool
+	partial bool
 
 	mu    sync.Mutex
 	since time.Time // when the current write began; zero between writes
@@ -35,12 +35,12 @@ type output struct {
 func (o *output) write(ctx context.Context, text []byte) bool {
 	for chunk := range slices.Chunk(text, writeChunk) {
 		o.r.ExtendAnswer(o.w, len(chunk))
-		if !o.watch(ctx, func() error { _, err := o.w.Write(chunk); return err }) {
+		if !o.trackWrite(ctx, func() error { _, err := o.w.Write(chunk); return err }) {
 			return false
 		}
-		o.torn = true
+		o.partial = true
 	}
-	o.torn = false
+	o.partial = false
 	return true
 }
 
@@ -50,16 +50,16 @@ func (o *output) breakConnection() {
 }
 
 func (o *output) flush(ctx context.Context) bool {
-	return o.watch(ctx, http.NewResponseController(o.w).Flush)
+	return o.trackWrite(ctx, http.NewResponseController(o.w).Flush)
 }
 
-func (o *output) watch(ctx context.Context, write func() error) bool {
-	o.mark(time.Now())
-	defer o.mark(time.Time{})
+func (o *output) trackWrite(ctx context.Context, write func() error) bool {
+	o.setWriteStart(time.Now())
+	defer o.setWriteStart(time.Time{})
 	return ctx.Err() == nil && write() == nil
 }
 
-func (o *output) mark(since time.Time) {
+func (o *output) setWriteStart(since time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.since = since

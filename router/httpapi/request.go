@@ -35,7 +35,7 @@ type request struct {
 	session    *session.Session
 	// longLived is true for a stream or a batch of CloudEvents. Like a WAMP session, such a request ends when it is killed
 	// or its token expires.
-	lasting bool
+	longLived bool
 
 	// ctx is canceled when the client disconnects, or by request.end with a cause.
 	ctx      context.Context
@@ -49,7 +49,7 @@ func (q *request) serve() {
 	if q.server.cfg.Stopping() {
 		q.w.Header().Set("Connection", "close")
 	}
-	q.adaptSender()
+	q.normalizeWebhookHeaders()
 	if why := q.r.AllowOrigin(q.w); why != "" {
 		q.refuse(http.StatusForbidden, wamp.ErrNotAuthorized, why)
 		return
@@ -93,7 +93,7 @@ func (q *request) serve() {
 	if in == nil {
 		return
 	}
-	if expires := q.session.Identity.Expires; q.lasting && !expires.IsZero() {
+	if expires := q.session.Identity.Expires; q.longLived && !expires.IsZero() {
 		defer time.AfterFunc(time.Until(expires), func() { q.end(errRevoked) }).Stop()
 	}
 	q.operation.run(q, in)
@@ -106,9 +106,9 @@ func (q *request) open(streamed bool) {
 	if q.operation.action == auth.Publish {
 		sessionCtx = q.detachFromClient()
 	}
-	q.unread = account{of: &q.server.unread, stalled: q.output.stalled, drop: q.end}
+	q.unread = account{pool: &q.server.unread, stalled: q.output.stalled, drop: q.end}
 	q.exchange = &exchange{info: q.r.Info(), unread: &q.unread, answers: make(chan *answer, 1)}
-	q.lasting = streamed || q.operation.stream || q.operation.action == auth.Publish && q.eventMode() == batchMode
+	q.longLived = streamed || q.operation.stream || q.operation.action == auth.Publish && q.eventMode() == batchMode
 	var conn session.Conn = q.exchange
 	if q.operation.stream {
 		q.stream = newStream(q.exchange, q.uri, &q.server.cfg, q.end)
@@ -235,7 +235,7 @@ func (q *request) wait() *answer {
 		q.refuse(http.StatusBadGateway, wamp.ErrCanceled, context.Cause(q.ctx).Error())
 		return nil
 	case <-q.server.stop:
-		return q.lastAnswer()
+		return q.answerAtStop()
 	}
 }
 
@@ -256,7 +256,7 @@ func (q *request) answerAfterClose() *answer {
 
 // answerAtStop returns the answer that has arrived when the drain times out, or writes a 503 response and returns nil. A
 // call that still waits for a callee is refused as not executed.
-func (q *request) lastAnswer() *answer {
+func (q *request) answerAtStop() *answer {
 	if q.caller != nil {
 		q.caller.RefuseWaitingCalls(stoppingText)
 	}

@@ -68,7 +68,7 @@ func (s *resultStream) SendVia(_ *backlog.Via, m *wamp.Message) error { return s
 func (s *resultStream) FarBehind() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.bytes > s.soft && (s.bytes > s.farBehind || s.unread.of.scarce())
+	return s.bytes > s.soft && (s.bytes > s.farBehind || s.unread.pool.underMemoryPressure())
 }
 
 // takeBlock dequeues the oldest block of progressive results, or returns nil. Taking one block at a time lowers the number

@@ -76,8 +76,8 @@ type Server struct {
 	open      atomic.Int64
 	// endStreams is closed at the start of Drain, to end the event streams, whose clients reconnect. stop is closed when the
 	// drain times out, to end all open requests.
-	leave, stop         chan struct{}
-	leaveOnce, stopOnce sync.Once
+	endStreams, stop         chan struct{}
+	endStreamsOnce, stopOnce sync.Once
 	// refusing is canceled when the server begins to refuse new streamed calls.
 	refusing      context.Context
 	beginRefusing context.CancelFunc
@@ -90,7 +90,7 @@ func New(cfg Config) *Server {
 	refusing, beginRefusing := context.WithCancel(context.Background())
 	return &Server{
 		refusing: refusing, beginRefusing: beginRefusing,
-		cfg: cfg, rateLimit: newRateLimit(cfg.Rate, cfg.Burst, cfg.RateExempt), leave: make(chan struct{}), stop: make(chan struct{}),
+		cfg: cfg, rateLimit: newRateLimit(cfg.Rate, cfg.Burst, cfg.RateExempt), endStreams: make(chan struct{}), stop: make(chan struct{}),
 		uploads: newUploads(cfg.Memory.Limit()), unread: unread{memory: cfg.Memory, large: map[*account]struct{}{}},
 	}
 }
@@ -108,22 +108,22 @@ const (
 // with an error. It can be called again for later requests.
 func (s *Server) Drain(ctx context.Context) {
 	s.RefuseStreamedCalls()
-	s.leaveOnce.Do(func() { close(s.leave) })
-	if s.awaitNone(ctx) {
+	s.endStreamsOnce.Do(func() { close(s.endStreams) })
+	if s.awaitIdle(ctx) {
 		return
 	}
 	s.stopOnce.Do(func() { close(s.stop) })
 	last, cancel := context.WithTimeout(context.Background(), stopWait)
 	defer cancel()
-	s.awaitNone(last)
+	s.awaitIdle(last)
 }
 
-func (s *Server) awaitNone(ctx context.Context) bool {
-	look := time.NewTicker(drainCheck)
-	defer look.Stop()
+func (s *Server) awaitIdle(ctx context.Context) bool {
+	ticker := time.NewTicker(drainCheck)
+	defer ticker.Stop()
 	for s.open.Load() > 0 {
 		select {
-		case <-look.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return false
 		}

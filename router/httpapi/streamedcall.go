@@ -60,8 +60,8 @@ func (q *request) streamCall(in *input) bool {
 		return false
 	}
 	in.options = withTrue(in.options, "receive_progress")
-	c := streamedCall{request: q, caller: q.startCall(in), alive: time.NewTicker(statusWait)}
-	defer c.alive.Stop()
+	c := streamedCall{request: q, caller: q.startCall(in), keepAlive: time.NewTicker(statusWait)}
+	defer c.keepAlive.Stop()
 	q.exchange.via.Flush()
 	stopWatching := context.AfterFunc(q.server.refusing, c.followDrain)
 	defer stopWatching()
@@ -75,9 +75,9 @@ func (q *request) streamCall(in *input) bool {
 // streamedCall writes the response to a streamed call.
 type streamedCall struct {
 	*request
-	caller *dealer.Client
-	alive  *time.Ticker
-	began  bool // the status 200 is written
+	caller    *dealer.Client
+	keepAlive *time.Ticker
+	began     bool // the status 200 is written
 }
 
 // forward sends progressive results until the call ends, and returns the final result or error. It returns nil if the
@@ -91,9 +91,9 @@ func (c *streamedCall) forward() *answer {
 			if !c.sendProgress() || c.began && !c.output.flush(c.ctx) {
 				return nil
 			}
-		case <-c.alive.C:
+		case <-c.keepAlive.C:
 			c.begin()
-			if !c.write([]byte(aliveComment)) || !c.output.flush(c.ctx) {
+			if !c.write([]byte(keepAliveComment)) || !c.output.flush(c.ctx) {
 				return nil
 			}
 		case <-c.ctx.Done():
@@ -125,7 +125,7 @@ func (c *streamedCall) begin() {
 	if !c.began {
 		c.began = true
 		c.beginStream()
-		c.alive.Reset(aliveEvery)
+		c.keepAlive.Reset(keepAliveInterval)
 	}
 }
 
@@ -164,7 +164,7 @@ func (c *streamedCall) abort() {
 	c.unread.close()
 	cause := context.Cause(c.ctx)
 	switch {
-	case cause == nil || c.output.torn || c.r.Context().Err() != nil:
+	case cause == nil || c.output.partial || c.r.Context().Err() != nil:
 		c.output.breakConnection()
 	case c.began:
 		a := &answer{error: wamp.ErrCanceled, payload: wamp.MustPayload(wamp.JSON, []any{cause.Error()}, nil)}

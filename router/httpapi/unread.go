@@ -26,7 +26,7 @@ type unread struct {
 
 // account tracks the bytes that the client of one HTTP request has yet to read.
 type account struct {
-	of      *unread
+	pool    *unread
 	stalled func() bool
 	drop    func(cause error) // must not block
 
@@ -37,7 +37,7 @@ type account struct {
 
 // take charges n bytes to the account. If they do not fit in memory, it drops the request and returns false.
 func (a *account) take(n int) bool {
-	u := a.of
+	u := a.pool
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if a.closed {
@@ -63,7 +63,7 @@ func (u *unread) fits(n int) bool {
 
 // underMemoryPressure reports whether the unread bytes exceed their guaranteed eighth of the memory budget, or more than
 // half of that budget is in use.
-func (u *unread) scarce() bool {
+func (u *unread) underMemoryPressure() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	limit := u.memory.Limit()
@@ -90,8 +90,8 @@ func (u *unread) makeRoom(taker *account, n int) bool {
 
 // give returns n bytes to the memory budget, after they were written to the client.
 func (a *account) give(n int) {
-	a.of.mu.Lock()
-	defer a.of.mu.Unlock()
+	a.pool.mu.Lock()
+	defer a.pool.mu.Unlock()
 	if !a.closed {
 		a.release(n)
 	}
@@ -99,8 +99,8 @@ func (a *account) give(n int) {
 
 // close returns all bytes of the account to the memory budget. Later calls of take fail.
 func (a *account) close() {
-	a.of.mu.Lock()
-	defer a.of.mu.Unlock()
+	a.pool.mu.Lock()
+	defer a.pool.mu.Unlock()
 	a.closed = true
 	a.release(a.bytes)
 }
@@ -113,9 +113,9 @@ func (a *account) evict() {
 }
 
 func (a *account) release(n int) {
-	a.of.bytes -= int64(n)
-	a.of.memory.Give(n)
+	a.pool.bytes -= int64(n)
+	a.pool.memory.Give(n)
 	if a.bytes -= n; a.bytes <= budget.Small {
-		delete(a.of.large, a)
+		delete(a.pool.large, a)
 	}
 }

@@ -27,7 +27,7 @@ func TestUnreadDropsClientsThatDoNotRead(t *testing.T) {
 		{"modest", 2 * mib, false, []string{"large"}},
 	} {
 		dropped = nil
-		a := &account{of: u, stalled: func() bool { return step.stalled }, drop: func(error) { dropped = append(dropped, step.name) }}
+		a := &account{pool: u, stalled: func() bool { return step.stalled }, drop: func(error) { dropped = append(dropped, step.name) }}
 		if ok := a.take(step.bytes); ok == slices.Contains(step.drops, step.name) || !slices.Equal(dropped, step.drops) {
 			t.Errorf("%s: taken %t, dropped %q, want %q", step.name, ok, dropped, step.drops)
 		}

@@ -24,7 +24,7 @@ func newUploads(memory int64) uploads {
 }
 
 // forRealm returns new budgets for one realm, which may use only a fraction of u.
-func (u uploads) part() uploads {
+func (u uploads) forRealm() uploads {
 	return uploads{verified: budget.New(u.verified.Limit()/2, u.verified), signed: budget.New(u.signed.Limit()/4, u.signed)}
 }
 
@@ -64,7 +64,7 @@ func (q *request) readBody(signed bool) ([]byte, bool) {
 
 func (q *request) reserveBody(signed bool) error {
 	in := q.realm
-	in.uploadsOnce.Do(func() { in.uploads = q.server.uploads.part() })
+	in.uploadsOnce.Do(func() { in.uploads = q.server.uploads.forRealm() })
 	quota := in.uploads.verified
 	if signed {
 		quota = in.uploads.signed

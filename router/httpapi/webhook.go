@@ -54,7 +54,7 @@ func webhookOf(r *http.Request, authID string, now time.Time) (c *Credentials, w
 		c = &Credentials{Method: auth.WampCRA, AuthID: authID, scheme: p.scheme}
 		c.proves, why = p.read(r, value, now)
 		if signature := r.Header.Get("Webhook-Signature"); signature != "" && p.scheme != v1alpha1.SchemeStandardWebhooks {
-			c.alsoStandard, _ = standardProof(r, signature, now) // if this signature is malformed, only c.proves is tried
+			c.standardFallback, _ = standardProof(r, signature, now) // if this signature is malformed, only c.proves is tried
 		}
 		return c, why
 	}
@@ -65,7 +65,7 @@ func webhookOf(r *http.Request, authID string, now time.Time) (c *Credentials, w
 	return nil, "the webhook has no signature: it needs one of the headers " + strings.Join(names, ", ")
 }
 
-func sum(secret []byte, parts ...[]byte) []byte {
+func hmacSHA256(secret []byte, parts ...[]byte) []byte {
 	h := hmac.New(sha256.New, secret)
 	for _, part := range parts {
 		h.Write(part)
@@ -80,7 +80,7 @@ func gitHubProof(_ *http.Request, value string, _ time.Time) (proof, string) {
 	if err != nil {
 		return nil, "the header X-Hub-Signature-256 is malformed"
 	}
-	return func(secret, body []byte) bool { return hmac.Equal(signature, sum(secret, body)) }, ""
+	return func(secret, body []byte) bool { return hmac.Equal(signature, hmacSHA256(secret, body)) }, ""
 }
 
 // gitLabProof returns a verifier that compares value, the token of a GitLab webhook, with the secret in constant time.
@@ -108,11 +108,11 @@ func stripeProof(_ *http.Request, value string, now time.Time) (proof, string) {
 			}
 		}
 	}
-	if why := checkStamp("Stripe-Signature", stamp, now); why != "" {
+	if why := checkTimestamp("Stripe-Signature", stamp, now); why != "" {
 		return nil, why
 	}
 	return func(secret, body []byte) bool {
-		want := sum(secret, []byte(stamp+"."), body)
+		want := hmacSHA256(secret, []byte(stamp+"."), body)
 		return slices.ContainsFunc(signatures, func(signature []byte) bool { return hmac.Equal(signature, want) })
 	}, ""
 }
@@ -121,7 +121,7 @@ func stripeProof(_ *http.Request, value string, now time.Time) (proof, string) {
 // secrets of that specification are in base64, with the prefix whsec_.
 func standardProof(r *http.Request, value string, now time.Time) (proof, string) {
 	id, stamp := r.Header.Get("Webhook-Id"), r.Header.Get("Webhook-Timestamp")
-	if why := checkStamp("Webhook-Timestamp", stamp, now); why != "" {
+	if why := checkTimestamp("Webhook-Timestamp", stamp, now); why != "" {
 		return nil, why
 	}
 	return func(secret, body []byte) bool {
@@ -131,7 +131,7 @@ func standardProof(r *http.Request, value string, now time.Time) (proof, string)
 
 // checkTimestamp returns the reason why stamp, a time in seconds since 1970, is malformed or too far from now. It returns ""
 // if stamp is acceptable.
-func checkStamp(header, stamp string, now time.Time) string {
+func checkTimestamp(header, stamp string, now time.Time) string {
 	seconds, err := strconv.ParseInt(stamp, 10, 64)
 	if err != nil {
 		return fmt.Sprintf("the header %s has no time in seconds since 1970", header)

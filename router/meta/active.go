@@ -48,7 +48,7 @@ func activeDetails(id wamp.ID, uri string, match cluster.Match, a *control.Activ
 // registrationOrURI returns this router's id for the registration that a call selects, and a description of it for error
 // messages. The call selects it by the keyword argument "service", or else by an id or URI in the first argument.
 func (m *Meta) registrationOrURI(a *arguments) (wamp.ID, string, error) {
-	service, given, err := a.str(named, "service", false)
+	service, given, err := a.str(keywordOnly, "service", false)
 	if err != nil {
 		return 0, "", err
 	}
@@ -66,7 +66,7 @@ func (m *Meta) registrationOrURI(a *arguments) (wamp.ID, string, error) {
 
 // procedureName returns the match policy in the keyword argument "match", and the URI in the first argument.
 func (a *arguments) procedureName() (cluster.Match, string, error) {
-	name, _, err := a.str(named, "match", false)
+	name, _, err := a.str(keywordOnly, "match", false)
 	if err != nil {
 		return 0, "", err
 	}
@@ -156,7 +156,7 @@ func (m *Meta) parseSwitchover(a *arguments) (s control.Switchover, err error) {
 		return s, a.invalid("to", "must be the instance, the name or the session id of a callee")
 	}
 	s.To = strings.Clone(strings.ToValidUTF8(s.To, "?"))
-	milliseconds, err := a.count(named, "timeout")
+	milliseconds, err := a.count(keywordOnly, "timeout")
 	if s.Timeout = time.Duration(milliseconds) * time.Millisecond; err != nil || s.Timeout > maxSwitchoverTimeout {
 		return s, a.invalid("timeout", "must be a number of milliseconds from 1 to %d", maxSwitchoverTimeout.Milliseconds())
 	}

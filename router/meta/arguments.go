@@ -20,16 +20,16 @@ type arguments struct {
 }
 
 // maxPositional is the largest number of positional arguments that any meta procedure accepts.
-const places = 5
+const maxPositional = 5
 
 // keywordOnly is passed as the position of an argument that can only be a keyword argument.
-const named = -1
+const keywordOnly = -1
 
 func newArguments(caller *session.Session, procedure string, p wamp.Payload) *arguments {
 	a := &arguments{caller: caller, procedure: procedure, payload: p, dict: wamp.Dict{Format: p.Format, Raw: p.Kwargs}}
 	if list, ok := (wamp.Value{Format: p.Format, Raw: p.Args}).Elements(); ok {
 		for v := range list {
-			if a.list = append(a.list, v); len(a.list) == places {
+			if a.list = append(a.list, v); len(a.list) == maxPositional {
 				break
 			}
 		}
@@ -37,9 +37,9 @@ func newArguments(caller *session.Session, procedure string, p wamp.Payload) *ar
 	return a
 }
 
-func (a *arguments) get(place int, name string) (v wamp.Value, ok bool) {
-	if place >= 0 && place < len(a.list) {
-		v = a.list[place]
+func (a *arguments) get(position int, name string) (v wamp.Value, ok bool) {
+	if position >= 0 && position < len(a.list) {
+		v = a.list[position]
 	} else if v, ok = a.dict.Get(name); !ok {
 		return v, false
 	}
@@ -50,25 +50,25 @@ func (a *arguments) invalid(name, format string, args ...any) error {
 	return &cluster.Error{URI: wamp.ErrInvalidArgument, Message: fmt.Sprintf("%s: argument %s ", a.procedure, name) + fmt.Sprintf(format, args...)}
 }
 
-func (a *arguments) missing(place int, name, what string) error {
-	if place == named {
+func (a *arguments) missing(position int, name, what string) error {
+	if position == keywordOnly {
 		return a.invalid(name, "is missing: give %s by that name", what)
 	}
-	return a.invalid(name, "is missing: give %s in place %d, or by that name", what, place+1)
+	return a.invalid(name, "is missing: give %s in place %d, or by that name", what, position+1)
 }
 
 // id parses an argument as a WAMP id. It returns 0 if an optional argument is omitted. It also accepts the keywords that
 // Crossbar.io uses: name with the suffix "_id", and the aliases in crossbar.
-func (a *arguments) id(place int, name string, required bool, crossbar ...string) (wamp.ID, error) {
-	v, ok := a.get(place, name)
+func (a *arguments) id(position int, name string, required bool, crossbar ...string) (wamp.ID, error) {
+	v, ok := a.get(position, name)
 	for _, other := range append(crossbar, name+"_id") {
 		if !ok {
-			v, ok = a.get(place, other)
+			v, ok = a.get(position, other)
 		}
 	}
 	if !ok {
 		if required {
-			return 0, a.missing(place, name, "an id")
+			return 0, a.missing(position, name, "an id")
 		}
 		return 0, nil
 	}
@@ -80,11 +80,11 @@ func (a *arguments) id(place int, name string, required bool, crossbar ...string
 }
 
 // str parses an argument as a string. ok is false if the argument is omitted or invalid.
-func (a *arguments) str(place int, name string, required bool) (s string, ok bool, err error) {
-	v, ok := a.get(place, name)
+func (a *arguments) str(position int, name string, required bool) (s string, ok bool, err error) {
+	v, ok := a.get(position, name)
 	if !ok {
 		if required {
-			return "", false, a.missing(place, name, "a string")
+			return "", false, a.missing(position, name, "a string")
 		}
 		return "", false, nil
 	}
@@ -117,8 +117,8 @@ func (a *arguments) invalidURI(name string, err error) error {
 
 // reason parses the optional argument "reason" of a call that revokes a registration or subscription. It may be a URI or
 // free text.
-func (a *arguments) reason(place int) (string, error) {
-	reason, _, err := a.str(place, "reason", false)
+func (a *arguments) reason(position int) (string, error) {
+	reason, _, err := a.str(position, "reason", false)
 	if err != nil {
 		return "", err
 	}
@@ -129,8 +129,8 @@ func (a *arguments) reason(place int) (string, error) {
 }
 
 // strings parses an argument as a list of strings. ok is false if the argument is omitted or invalid.
-func (a *arguments) strings(place int, name string) (all []string, ok bool, err error) {
-	v, ok := a.get(place, name)
+func (a *arguments) strings(position int, name string) (all []string, ok bool, err error) {
+	v, ok := a.get(position, name)
 	if !ok {
 		return nil, false, nil
 	}
@@ -149,8 +149,8 @@ func (a *arguments) strings(place int, name string) (all []string, ok bool, err 
 }
 
 // options parses an argument as a dictionary. It returns an empty dictionary if the argument is omitted.
-func (a *arguments) options(place int, name string) (wamp.Dict, error) {
-	v, ok := a.get(place, name)
+func (a *arguments) options(position int, name string) (wamp.Dict, error) {
+	v, ok := a.get(position, name)
 	if !ok {
 		return wamp.Dict{}, nil
 	}
@@ -162,8 +162,8 @@ func (a *arguments) options(place int, name string) (wamp.Dict, error) {
 }
 
 // match returns the match policy in the "options" argument of a lookup procedure. The default is wamp.Exact.
-func (a *arguments) match(place int) (wamp.Match, error) {
-	options, err := a.options(place, "options")
+func (a *arguments) match(position int) (wamp.Match, error) {
+	options, err := a.options(position, "options")
 	if err != nil {
 		return 0, err
 	}
@@ -183,7 +183,7 @@ func (a *arguments) match(place int) (wamp.Match, error) {
 }
 
 func (a *arguments) boolean(name string) (bool, error) {
-	v, ok := a.get(named, name)
+	v, ok := a.get(keywordOnly, name)
 	if !ok {
 		return false, nil
 	}
@@ -195,8 +195,8 @@ func (a *arguments) boolean(name string) (bool, error) {
 }
 
 // count parses an argument as a positive integer. It returns 0 if the argument is omitted.
-func (a *arguments) count(place int, name string) (int, error) {
-	v, ok := a.get(place, name)
+func (a *arguments) count(position int, name string) (int, error) {
+	v, ok := a.get(position, name)
 	if !ok {
 		return 0, nil
 	}
@@ -208,8 +208,8 @@ func (a *arguments) count(place int, name string) (int, error) {
 }
 
 // time parses an argument as an RFC 3339 timestamp. It returns the zero time if the argument is omitted.
-func (a *arguments) time(place int, name string) (time.Time, error) {
-	s, ok, err := a.str(place, name, false)
+func (a *arguments) time(position int, name string) (time.Time, error) {
+	s, ok, err := a.str(position, name, false)
 	if err != nil || !ok {
 		return time.Time{}, err
 	}
@@ -221,4 +221,4 @@ func (a *arguments) time(place int, name string) (time.Time, error) {
 }
 
 // formatTime formats t as a timestamp of the meta API (ISO 8601 and RFC 3339), in UTC.
-func moment(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000000Z07:00") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000000Z07:00") }

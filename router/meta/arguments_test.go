@@ -14,7 +14,7 @@ func TestManyArgumentsCostNothing(t *testing.T) {
 	if cap(a.list) > 8 {
 		t.Errorf("%d arguments are kept", cap(a.list))
 	}
-	if id, err := a.id(places-1, "session", true); id != 7 || err != nil {
+	if id, err := a.id(maxPositional-1, "session", true); id != 7 || err != nil {
 		t.Errorf("the last place has %d, %v", id, err)
 	}
 }

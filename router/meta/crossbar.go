@@ -9,7 +9,7 @@ import (
 )
 
 // crossbarHistoryLimit is the number of events that get_events returns in Crossbar.io mode if the call sets no limit.
-const crossbarHistory = 10
+const crossbarHistoryLimit = 10
 
 // These error URIs are used only in Crossbar.io mode.
 const (
@@ -39,7 +39,7 @@ func crossbarExtra(s *session.Session) map[string]any {
 // event first. The publisher is included when it was disclosed to subscribers.
 func (m *Meta) crossbarEvents(a *arguments, match wamp.Match, uri string, filter broker.Filter) result {
 	if _, given := a.get(1, "limit"); !given {
-		filter.Limit = crossbarHistory
+		filter.Limit = crossbarHistoryLimit
 	}
 	filter.Reverse = true
 	events, _ := m.broker.History(a.caller, match, uri, filter)
@@ -47,7 +47,7 @@ func (m *Meta) crossbarEvents(a *arguments, match wamp.Match, uri string, filter
 	for _, e := range events {
 		list = append(list, crossbarEvent(e, a.caller.Realm))
 	}
-	return a.withEvents(events, single(list))
+	return a.withEventSizes(events, single(list))
 }
 
 func crossbarEvent(e *cluster.Event, realm string) map[string]any {
@@ -57,28 +57,28 @@ func crossbarEvent(e *cluster.Event, realm string) map[string]any {
 		}
 		return nil
 	}
-	said := map[string]any{
+	fields := map[string]any{
 		"time_ns": e.Stamp * 1000, "realm": realm, "publication": uint64(e.Publication), "topic": e.Topic,
 		"session_id": detail("publisher"), "authid": detail("publisher_authid"), "authrole": detail("publisher_authrole"),
 		"args": nil, "kwargs": nil,
 	}
 	if attributes := detail(contract.PublisherAttributes); attributes != nil {
-		said["attributes"] = attributes
+		fields["attributes"] = attributes
 	}
 	p := e.Payload
 	args := wamp.Value{Format: p.Format, Raw: p.Args}
 	if _, isList := args.Elements(); isList {
-		said["args"] = args
+		fields["args"] = args
 	} else if p.Args != nil { // an encrypted payload is not a list
-		said["payload"] = args
+		fields["payload"] = args
 		for _, key := range []string{"enc_algo", "enc_key", "enc_serializer"} {
-			said[key] = detail(key)
+			fields[key] = detail(key)
 		}
 	}
 	if p.Kwargs != nil {
-		said["kwargs"] = wamp.Value{Format: p.Format, Raw: p.Kwargs}
+		fields["kwargs"] = wamp.Value{Format: p.Format, Raw: p.Kwargs}
 	}
-	return said
+	return fields
 }
 
 // crossbarSession parses the optional argument "session", with which Crossbar.io restricts a list of registrations or
@@ -99,9 +99,9 @@ func (m *Meta) crossbarSession(a *arguments) (wamp.ID, error) {
 
 // notAttachedErrorURI returns the error URI for an attempt to remove session id from a registration or subscription that it
 // does not hold. That is crossbarURI in Crossbar.io mode if the session exists, and otherwise wamp.ErrNoSuchSession.
-func (m *Meta) notAMember(id wamp.ID, ofCrossbar string) string {
+func (m *Meta) notAttachedErrorURI(id wamp.ID, crossbarURI string) string {
 	if _, exists := m.realm.Session(id); exists && m.crossbar() {
-		return ofCrossbar
+		return crossbarURI
 	}
 	return wamp.ErrNoSuchSession
 }

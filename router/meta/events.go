@@ -40,27 +40,27 @@ func (m *Meta) Event(e *cluster.MetaEvent) {
 		return
 	}
 	topic := topics[e.Kind]
-	if topic == "" || ofMeta(e) || !m.broker.HasSubscribers(topic) {
+	if topic == "" || isMetaSubscription(e) || !m.broker.HasSubscribers(topic) {
 		return
 	}
 	args := m.eventArguments(e)
 	if e.Kind == cluster.SessionLeft && m.crossbar() {
 		args = args[:1]
 	}
-	var own []wamp.ID
+	var excluded []wamp.ID
 	// Exclude the new session from its own on_join event. It may have subscribed before the event got here.
 	if e.Kind == cluster.SessionJoined {
-		own = []wamp.ID{e.Info.Session}
+		excluded = []wamp.ID{e.Info.Session}
 	}
 	if e.ID != 0 {
-		own = m.publishWithGivenIDs(topic, e)
+		excluded = m.publishWithGivenIDs(topic, e)
 	}
-	m.broker.PublishLocal(topic, wamp.MustPayload(wamp.MessagePack, args, nil), own...)
+	m.broker.PublishLocal(topic, wamp.MustPayload(wamp.MessagePack, args, nil), excluded...)
 }
 
 // isMetaSubscription reports whether e is about a subscription to a topic of the meta API itself. Such events are not
 // published.
-func ofMeta(e *cluster.MetaEvent) bool {
+func isMetaSubscription(e *cluster.MetaEvent) bool {
 	return e.Kind >= cluster.SubscriptionCreated && strings.HasPrefix(e.URI, "wamp.")
 }
 

@@ -35,7 +35,7 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 		return result{}, err
 	}
 	filter.Answer = answer
-	if _, given := a.get(named, "position"); given {
+	if _, given := a.get(keywordOnly, "position"); given {
 		return m.eventsAfter(a, id, match, uri, filter)
 	}
 	if m.crossbar() {
@@ -45,13 +45,13 @@ func (m *Meta) getEvents(a *arguments) (result, error) {
 		return m.crossbarEvents(a, match, uri, filter), nil
 	}
 	events, full := m.broker.History(a.caller, match, uri, filter)
-	return a.withEvents(events, result{args: historyArguments(events, id, match), kwargs: map[string]any{"is_limit_reached": full}}), nil
+	return a.withEventSizes(events, result{args: historyArguments(events, id, match), kwargs: map[string]any{"is_limit_reached": full}}), nil
 }
 
 // eventsAfter answers a get_events call that sets the keyword argument "position". It returns the stored events after that
 // position, the next position, and whether events are missing in between.
 func (m *Meta) eventsAfter(a *arguments, id wamp.ID, match wamp.Match, uri string, f broker.Filter) (result, error) {
-	after, _, err := a.str(named, "position", false)
+	after, _, err := a.str(keywordOnly, "position", false)
 	if err != nil {
 		return result{}, err
 	}
@@ -62,7 +62,7 @@ func (m *Meta) eventsAfter(a *arguments, id wamp.ID, match wamp.Match, uri strin
 	if err != nil {
 		return result{}, &cluster.Error{URI: wamp.ErrInvalidArgument, Message: err.Error()}
 	}
-	return a.withEvents(events, result{args: historyArguments(events, id, match), kwargs: map[string]any{"position": next, "gap": gap}}), nil
+	return a.withEventSizes(events, result{args: historyArguments(events, id, match), kwargs: map[string]any{"position": next, "gap": gap}}), nil
 }
 
 func historyArguments(events []*cluster.Event, subscription wamp.ID, match wamp.Match) []any {
@@ -75,7 +75,7 @@ func historyArguments(events []*cluster.Event, subscription wamp.ID, match wamp.
 
 // filter parses the keyword arguments of get_events that select events. "limit" may also be the second positional argument.
 func (a *arguments) filter() (f broker.Filter, err error) {
-	read := func(errs ...error) error {
+	firstError := func(errs ...error) error {
 		for _, e := range errs {
 			if e != nil {
 				return e
@@ -84,20 +84,20 @@ func (a *arguments) filter() (f broker.Filter, err error) {
 		return nil
 	}
 	id := func(name string, to *wamp.ID) (err error) {
-		*to, err = a.id(named, name, false)
+		*to, err = a.id(keywordOnly, name, false)
 		return err
 	}
 	at := func(name string, to *time.Time) (err error) {
-		*to, err = a.time(named, name)
+		*to, err = a.time(keywordOnly, name)
 		return err
 	}
 	var errLimit, errReverse, errTopic error
 	f.Limit, errLimit = a.count(1, "limit")
 	f.Reverse, errReverse = a.boolean("reverse")
-	if f.Topic, _, errTopic = a.str(named, "topic", false); f.Topic != "" {
+	if f.Topic, _, errTopic = a.str(keywordOnly, "topic", false); f.Topic != "" {
 		errTopic = a.checkURI("topic", f.Topic, wamp.Exact)
 	}
-	return f, read(
+	return f, firstError(
 		errLimit, errReverse, errTopic,
 		at("from_time", &f.FromTime), at("after_time", &f.AfterTime),
 		at("before_time", &f.BeforeTime), at("until_time", &f.UntilTime),
@@ -116,15 +116,15 @@ func eventArgument(e *cluster.Event, subscription wamp.ID, match wamp.Match) map
 	if match != wamp.Exact {
 		details.Str("topic", e.Topic)
 	}
-	said := map[string]any{
-		"timestamp": moment(time.UnixMicro(int64(e.Stamp))), "subscription": uint64(subscription),
+	fields := map[string]any{
+		"timestamp": formatTime(time.UnixMicro(int64(e.Stamp))), "subscription": uint64(subscription),
 		"publication": uint64(e.Publication), "details": wamp.Value(details.Dict()),
 	}
 	if p := e.Payload; p.Args != nil {
-		said["args"] = wamp.Value{Format: p.Format, Raw: p.Args}
+		fields["args"] = wamp.Value{Format: p.Format, Raw: p.Args}
 	}
 	if p := e.Payload; p.Kwargs != nil {
-		said["kwargs"] = wamp.Value{Format: p.Format, Raw: p.Kwargs}
+		fields["kwargs"] = wamp.Value{Format: p.Format, Raw: p.Kwargs}
 	}
-	return said
+	return fields
 }

@@ -29,14 +29,14 @@ const (
 
 // encodingHistories limits how many get_events answers are encoded at once, because each growing buffer leaves garbage for
 // the GC.
-var encodingHistories semaphore.Turns
+var encodingHistories semaphore.Semaphore
 
 // withEventSizes returns r with its fields eventBytes and needsConversion computed from events.
-func (a *arguments) withEvents(events []*cluster.Event, r result) result {
+func (a *arguments) withEventSizes(events []*cluster.Event, r result) result {
 	for _, e := range events {
 		size := e.Payload.Size()
-		r.stored += size + len(e.Details.Raw) + eventOverhead
-		r.converts = r.converts || size > 0 && e.Payload.Format != a.caller.Format()
+		r.eventBytes += size + len(e.Details.Raw) + eventOverhead
+		r.needsConversion = r.needsConversion || size > 0 && e.Payload.Format != a.caller.Format()
 	}
 	return r
 }
@@ -49,8 +49,8 @@ func (m *Meta) answerHistory(caller *session.Session, p wamp.Payload, done func(
 		done(wamp.Payload{}, err)
 		return
 	}
-	size := r.stored
-	if r.converts {
+	size := r.eventBytes
+	if r.needsConversion {
 		size *= maxExpansion
 	}
 	size = min(size, caller.SendLimit())
@@ -62,9 +62,9 @@ func (m *Meta) answerHistory(caller *session.Session, p wamp.Payload, done func(
 		}
 		defer m.memory.Give(reserved)
 	}
-	endTurn := encodingHistories.Take(size)
+	releasePermit := encodingHistories.Take(size)
 	payload, err := m.encode(caller, r)
-	endTurn()
+	releasePermit()
 	done(payload, err)
 }
 

@@ -59,14 +59,14 @@ func (m *Meta) subscriptionID(receiver wamp.ID, s *cluster.SubscriptionInfo) wam
 // listedID returns the id under which a list procedure reports a registration or subscription. If the list is restricted to
 // the session holder, it uses that session's ids; if holder is 0, it uses the caller's. idOf returns the id by which a local
 // session knows the entry.
-func (m *Meta) listedID(a *arguments, member, public wamp.ID, idOf func(session wamp.ID) wamp.ID) wamp.ID {
-	if member == 0 {
+func (m *Meta) listedID(a *arguments, holder, public wamp.ID, idOf func(session wamp.ID) wamp.ID) wamp.ID {
+	if holder == 0 {
 		return idOf(a.caller.ID)
 	}
-	if _, _, _, here := m.connected.Session(member); here || !a.caller.OwnIDs {
-		return idOf(member)
+	if _, _, _, here := m.connected.Session(holder); here || !a.caller.OwnIDs {
+		return idOf(holder)
 	}
-	return session.ExchangeID(public, member)
+	return session.ExchangeID(public, holder)
 }
 
 // eachPublicID calls found with each public id from which id may have been derived, until found returns true. It tries id

@@ -22,13 +22,13 @@ type leaseTarget struct {
 	// procedure is the key of the procedure or service. It is the zero value if the call names an unknown id or service.
 	procedure cluster.ProcedureKey
 	// description identifies the target in error messages, using only the caller's own arguments.
-	asNamed string
+	description string
 }
 
 func (t *leaseTarget) exists() bool { return t.procedure != cluster.ProcedureKey{} }
 
 func (t *leaseTarget) notRegistered() error {
-	return &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: "this session has not registered " + t.asNamed}
+	return &cluster.Error{URI: wamp.ErrNoSuchRegistration, Message: "this session has not registered " + t.description}
 }
 
 // leaseTarget parses the target of a lease call: a URI or registration id in the first argument, or the keyword argument
@@ -37,9 +37,9 @@ func (m *Meta) leaseTarget(a *arguments) (leaseTarget, error) {
 	_, isURI, _ := a.str(0, "registration", false)
 	if isURI {
 		match, uri, err := a.procedureName()
-		return leaseTarget{procedure: cluster.ProcedureKey{Match: match, URI: strings.Clone(uri)}, asNamed: fmt.Sprintf("%q", uri)}, err
+		return leaseTarget{procedure: cluster.ProcedureKey{Match: match, URI: strings.Clone(uri)}, description: fmt.Sprintf("%q", uri)}, err
 	}
-	service, given, err := a.str(named, "service", false)
+	service, given, err := a.str(keywordOnly, "service", false)
 	if err != nil {
 		return leaseTarget{}, err
 	}
@@ -50,7 +50,7 @@ func (m *Meta) leaseTarget(a *arguments) (leaseTarget, error) {
 	if err != nil {
 		return leaseTarget{}, err
 	}
-	target := leaseTarget{asNamed: fmt.Sprintf("a procedure with the id %d", id)}
+	target := leaseTarget{description: fmt.Sprintf("a procedure with the id %d", id)}
 	realm, ok := m.realm.(failoverRealm)
 	if ok {
 		p, _, _ := realm.Activation(m.findRegistration(a, id))
@@ -62,7 +62,7 @@ func (m *Meta) leaseTarget(a *arguments) (leaseTarget, error) {
 // leasedService returns the lease target for the service called name. If several namespaces have such a service, it
 // considers only the services of which the caller is an instance.
 func (m *Meta) leasedService(a *arguments, name string) (leaseTarget, error) {
-	target := leaseTarget{asNamed: fmt.Sprintf("a procedure of a service %.300q with invoke single, first or last", name)}
+	target := leaseTarget{description: fmt.Sprintf("a procedure of a service %.300q with invoke single, first or last", name)}
 	found := m.servicesNamed(name)
 	if len(found) > 1 {
 		found = slices.DeleteFunc(found, func(id string) bool { return !m.isInstance(a, id) })

@@ -90,8 +90,8 @@ type result struct {
 	kwargs map[string]any
 	// eventBytes is the estimated size of the stored events in args. needsConversion is true if the payload of any of these
 	// events is not in the caller's serialization.
-	stored   int
-	converts bool
+	eventBytes      int
+	needsConversion bool
 }
 
 func single(v any) result { return result{args: []any{v}} }

@@ -35,7 +35,7 @@ func (m *Meta) noteReadings(a *arguments, procedure cluster.ProcedureKey) {
 // readings parses the argument "reading", in which a job reports its progress for each topic. Invalid entries are skipped,
 // because rejecting the call could make the job lose its lease.
 func (m *Meta) readings(a *arguments) []contract.Reading {
-	value, given := a.get(named, "reading")
+	value, given := a.get(keywordOnly, "reading")
 	if !given {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 
 func registrationDetails(id wamp.ID, created time.Time, uri string, match cluster.Match, invoke cluster.Policy) map[string]any {
 	return map[string]any{
-		"id": uint64(id), "created": moment(created), "uri": uri, "match": match.String(), "invoke": invoke.String(),
+		"id": uint64(id), "created": formatTime(created), "uri": uri, "match": match.String(), "invoke": invoke.String(),
 	}
 }
 
@@ -122,7 +122,7 @@ func (m *Meta) removeCallee(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if !slices.ContainsFunc(p.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee }) || !m.remove(p.Registration, callee, reason) {
-		return result{}, &cluster.Error{URI: m.notAMember(callee, wamp.ErrNoSuchRegistration), Message: fmt.Sprintf("the session %d is not a callee of %s", callee, p.URI)}
+		return result{}, &cluster.Error{URI: m.notAttachedErrorURI(callee, wamp.ErrNoSuchRegistration), Message: fmt.Sprintf("the session %d is not a callee of %s", callee, p.URI)}
 	}
 	awaitRemoval(func() bool {
 		current, _ := m.realm.Registration(p.Registration)
@@ -148,8 +148,8 @@ func (m *Meta) RemoveCallee(registration, callee wamp.ID, reason string) {
 const (
 	// removalWait is how long awaitRemoval waits at most for a removed callee or subscriber to disappear from this router's
 	// registry. removalPollInterval is the time between its checks.
-	removalWait = time.Second
-	removalLook = 2 * time.Millisecond
+	removalWait         = time.Second
+	removalPollInterval = 2 * time.Millisecond
 )
 
 // awaitRemoval waits up to removalWait until listed returns false. Once this router no longer lists a callee or subscriber,
@@ -157,6 +157,6 @@ const (
 func awaitRemoval(listed func() bool) {
 	end := time.Now().Add(removalWait)
 	for listed() && time.Now().Before(end) {
-		time.Sleep(removalLook)
+		time.Sleep(removalPollInterval)
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func subscriptionDetails(id wamp.ID, created time.Time, uri string, match cluster.Match) map[string]any {
-	return map[string]any{"id": uint64(id), "created": moment(created), "uri": uri, "match": match.String()}
+	return map[string]any{"id": uint64(id), "created": formatTime(created), "uri": uri, "match": match.String()}
 }
 
 func (m *Meta) subscriptionList(a *arguments) (result, error) {
@@ -112,7 +112,7 @@ func (m *Meta) removeSubscriber(a *arguments) (result, error) {
 	}
 	o := command{Do: doUnsubscribe, Match: s.Match, URI: s.Topic, Reason: reason}
 	if !slices.Contains(s.Sessions, subscriber) || !m.evictStream(subscriber) && !m.realm.SendToSession(subscriber, o.encode()) {
-		return result{}, &cluster.Error{URI: m.notAMember(subscriber, wamp.ErrNoSuchSubscription), Message: fmt.Sprintf("the session %d is not a subscriber of %s", subscriber, s.Topic)}
+		return result{}, &cluster.Error{URI: m.notAttachedErrorURI(subscriber, wamp.ErrNoSuchSubscription), Message: fmt.Sprintf("the session %d is not a subscriber of %s", subscriber, s.Topic)}
 	}
 	awaitRemoval(func() bool {
 		current, _ := m.realm.SubscriptionOf(s.Match, s.Topic)

@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func (a *arguments) scope(place int) (broker.Scope, error) {
-	name, _, err := a.str(place, "scope", false)
+func (a *arguments) scope(position int) (broker.Scope, error) {
+	name, _, err := a.str(position, "scope", false)
 	if err != nil {
 		return 0, err
 	}

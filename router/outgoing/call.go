@@ -79,7 +79,7 @@ func (c *callee) sendWithRetries(ctx context.Context, spec *serviceSpec, r *requ
 	for left := spec.retries; ; left-- {
 		a := c.cfg.Client.send(ctx, &spec.target, r, body.read)
 		c.requests.add(a)
-		if left == 0 || !spec.repeats(a) {
+		if left == 0 || !spec.shouldRetry(a) {
 			return a, mayHaveRun
 		}
 		if asked := retryAfter(a.header); asked > maxCallPause || !pause(ctx, max(asked, pauses.NextBackOff()), nil) {
@@ -95,7 +95,7 @@ func (a *attempt) declined() bool {
 }
 
 // shouldRetry reports whether a retry after attempt a is safe and can succeed.
-func (s *serviceSpec) repeats(a *attempt) bool {
+func (s *serviceSpec) shouldRetry(a *attempt) bool {
 	switch {
 	case a.denied(), errors.Is(a.err, errTooLarge):
 		return false

@@ -29,7 +29,7 @@ var rejections = []int{
 }
 
 // goneURL records that a URL answered with 410 Gone, and until when it gets no requests.
-type retirement struct {
+type goneURL struct {
 	url   string
 	until time.Time
 }
@@ -59,7 +59,7 @@ func (w *webhook) deliver(e *event) {
 		a := w.send(spec, e, body)
 		w.requests.add(a)
 		if a.status == http.StatusGone {
-			w.gone.Store(&retirement{spec.url, time.Now().Add(gonePause)})
+			w.gone.Store(&goneURL{spec.url, time.Now().Add(gonePause)})
 		}
 		if slices.Contains(rejections, a.status) {
 			rejected++

@@ -33,13 +33,13 @@ type requestFormat struct {
 }
 
 // requestDescription is an HTTP request as the arguments of a WAMP call describe it.
-type described struct {
+type requestDescription struct {
 	method, url, body string
 	headers, params   map[string][]string
 }
 
 func (requestFormat) request(t *target, call *message) (*request, error) {
-	d := described{method: t.method}
+	d := requestDescription{method: t.method}
 	if err := d.read(call.payload); err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func inUTF8(body []byte, contentType string) []byte {
 	return text
 }
 
-func (d *described) read(p wamp.Payload) error {
+func (d *requestDescription) read(p wamp.Payload) error {
 	if p.Args != nil {
 		args, ok := wamp.Value{Format: p.Format, Raw: p.Args}.Elements()
 		if !ok {
@@ -132,7 +132,7 @@ func (d *described) read(p wamp.Payload) error {
 }
 
 // set validates and stores the call argument with the given name. A null is treated as absent.
-func (d *described) set(name string, value wamp.Value) (err error) {
+func (d *requestDescription) set(name string, value wamp.Value) (err error) {
 	switch {
 	case !slices.Contains(requestArguments, name):
 		return fmt.Errorf("unknown argument %.40q: pass %s", name, strings.Join(requestArguments, ", "))

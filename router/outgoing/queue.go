@@ -22,8 +22,8 @@ type webhook struct {
 	log    *slog.Logger
 	lines  loglimit.Limit
 	spec   atomic.Pointer[webhookSpec]
-	gone   atomic.Pointer[retirement] // nil until a response has the status 410
-	ctx    context.Context            // canceled by close
+	gone   atomic.Pointer[goneURL] // nil until a response has the status 410
+	ctx    context.Context         // canceled by close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 

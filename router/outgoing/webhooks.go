@@ -13,7 +13,7 @@ import (
 
 const (
 	// queuesMemoryDivisor limits the queues of all webhooks together to an eighth of the router's memory budget.
-	queuesPart = 8
+	queuesMemoryDivisor = 8
 	// defaultQueuesMemory is how many bytes the queues of all webhooks may use if the router has no memory limit.
 	defaultQueuesMemory = 128 << 20
 )
@@ -58,7 +58,7 @@ func (ws *Webhooks) Apply(p *Plan) {
 			w = newWebhook(ws.client, budget.New(0, ws.memory), ws.log.With("realm", key.realm, "webhook", key.name))
 			ws.all[key] = w
 		}
-		w.memory.SetLimit(cmp.Or(ws.memory.Limit()/queuesPart, defaultQueuesMemory) / int64(len(p.webhooks)))
+		w.memory.SetLimit(cmp.Or(ws.memory.Limit()/queuesMemoryDivisor, defaultQueuesMemory) / int64(len(p.webhooks)))
 		w.update(spec)
 		ws.byRealm[key.realm] = append(ws.byRealm[key.realm], w)
 	}

@@ -39,7 +39,7 @@ func longestFirst(a, b int) int { return b - a }
 
 // lockFreeTries is how often Best searches without the lock if it finds nothing while patterns change. After that it takes
 // the lock.
-const tries = 3
+const lockFreeTries = 3
 
 // Empty reports whether the index has no pattern.
 func (p *Index[V]) Empty() bool { return p.count.Load() == 0 }
@@ -105,7 +105,7 @@ func load[T any](from *atomic.Pointer[[]T]) []T {
 // Best returns the value of the best pattern that matches uri. That is the longest prefix, or else the wildcard pattern with
 // the most literal components from the left (WAMP advanced profile, "Pattern-based Registrations").
 func (p *Index[V]) Best(uri string) (v V, ok bool) {
-	for range tries {
+	for range lockFreeTries {
 		before := p.changes.Load()
 		if v, ok = p.best(uri); ok || p.changes.Load() == before {
 			return v, ok
@@ -162,7 +162,7 @@ func (p *Index[V]) eachPrefix(uri string, f func(V) bool) {
 func (p *Index[V]) bestWildcard(uri string) (v V, ok bool) {
 	var best *shape
 	var buf [usualURI]byte
-	key := room(buf[:0], uri)
+	key := bufferFor(buf[:0], uri)
 	for _, s := range p.shapes.of(uri) {
 		if best != nil && s.named <= best.named {
 			continue
@@ -177,7 +177,7 @@ func (p *Index[V]) bestWildcard(uri string) (v V, ok bool) {
 // eachWildcard calls f for the values of the matching wildcard patterns.
 func (p *Index[V]) eachWildcard(uri string, f func(V)) {
 	var buf [usualURI]byte
-	key := room(buf[:0], uri)
+	key := bufferFor(buf[:0], uri)
 	for _, s := range p.shapes.of(uri) {
 		if v := p.wildcard(s, key, uri); v != nil {
 			f(v.(V))
@@ -187,7 +187,7 @@ func (p *Index[V]) eachWildcard(uri string, f func(V)) {
 
 // wildcard returns the value of the pattern that has the shape s and matches uri, or nil. key is a scratch buffer.
 func (p *Index[V]) wildcard(s *shape, key []byte, uri string) any {
-	if pattern, ok := s.blank(key, uri); ok {
+	if pattern, ok := s.patternFor(key, uri); ok {
 		v, _ := p.wildcards.Load(pattern)
 		return v
 	}

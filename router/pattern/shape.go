@@ -19,10 +19,10 @@ type shape struct {
 }
 
 // shapeGroup holds the shapes of all wildcard patterns that have the same number of components.
-type shapesOf struct {
+type shapeGroup struct {
 	components int
 	byNamed    map[string]*shape // maps shape.named to each shape in list; guarded by Index.mu
-	gone       int               // number of shapes in list without patterns; guarded by Index.mu
+	unused     int               // number of shapes in list without patterns; guarded by Index.mu
 	// list holds the shapes, and is read without a lock. Elements within its length never change. New shapes are appended,
 	// and the list is compacted into a copy only when half of its shapes have no patterns.
 	list atomic.Pointer[[]*shape]
@@ -31,10 +31,10 @@ type shapesOf struct {
 // shapes holds the shapes of all wildcard patterns, grouped and sorted by their number of components. The slice is replaced,
 // and never modified. It is short: n different numbers of components require patterns of n²/2 bytes.
 type shapes struct {
-	all atomic.Pointer[[]*shapesOf]
+	all atomic.Pointer[[]*shapeGroup]
 }
 
-func byComponents(s *shapesOf, components int) int { return s.components - components }
+func byComponents(s *shapeGroup, components int) int { return s.components - components }
 
 // of returns the shapes of the patterns that have as many components as uri.
 func (s *shapes) of(uri string) []*shape {
@@ -55,13 +55,13 @@ func (s *shapes) add(pattern string) {
 	all := load(&s.all)
 	at, found := slices.BinarySearchFunc(all, components, byComponents)
 	if !found {
-		all = slices.Insert(slices.Clone(all), at, &shapesOf{components: components, byNamed: map[string]*shape{}})
+		all = slices.Insert(slices.Clone(all), at, &shapeGroup{components: components, byNamed: map[string]*shape{}})
 		defer s.all.Store(&all)
 	}
 	in := all[at]
 	if known := in.byNamed[named]; known != nil {
 		if known.patterns++; known.patterns == 1 {
-			in.gone--
+			in.unused--
 		}
 		return
 	}
@@ -81,11 +81,11 @@ func (s *shapes) remove(pattern string) {
 	if left.patterns--; left.patterns > 0 {
 		return
 	}
-	switch in.gone++; {
-	case in.gone == len(in.byNamed):
+	switch in.unused++; {
+	case in.unused == len(in.byNamed):
 		all = slices.Delete(slices.Clone(all), at, at+1)
 		s.all.Store(&all)
-	case in.gone > len(in.byNamed)/2:
+	case in.unused > len(in.byNamed)/2:
 		var list []*shape
 		for _, known := range load(&in.list) {
 			if known.patterns > 0 {
@@ -94,7 +94,7 @@ func (s *shapes) remove(pattern string) {
 				delete(in.byNamed, known.named)
 			}
 		}
-		in.gone = 0
+		in.unused = 0
 		in.list.Store(&list)
 	}
 }
@@ -122,7 +122,7 @@ func shapeOf(pattern string) (named string, components int) {
 const usualURI = 256
 
 // bufferFor returns buf if it has the capacity for uri, and otherwise a new buffer.
-func room(buf []byte, uri string) []byte {
+func bufferFor(buf []byte, uri string) []byte {
 	if len(uri) > cap(buf) {
 		return make([]byte, 0, len(uri))
 	}
@@ -131,7 +131,7 @@ func room(buf []byte, uri string) []byte {
 
 // patternFor returns the only pattern of this shape that can match uri, or false if there is none. The result aliases buf,
 // and is valid until buf is reused.
-func (s *shape) blank(buf []byte, uri string) (pattern string, ok bool) {
+func (s *shape) patternFor(buf []byte, uri string) (pattern string, ok bool) {
 	for at := 0; ; at++ {
 		end := strings.IndexByte(uri, '.')
 		component := uri

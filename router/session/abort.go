@@ -45,10 +45,10 @@ func goodbye(reason string) *wamp.Message { return &wamp.Message{Type: wamp.Good
 
 // Refuse answers a request of the client with ERROR. text is the ERROR's only argument, and is left out if the message would
 // exceed the client's maximum message size.
-func (s *Session) Refuse(of wamp.MessageType, request wamp.ID, uri, sentence string) {
+func (s *Session) Refuse(of wamp.MessageType, request wamp.ID, uri, text string) {
 	refusal := &wamp.Message{
 		Type: wamp.Error, Of: of, Request: request, URI: uri,
-		Payload: wamp.MustPayload(s.format, []any{strings.ToValidUTF8(sentence, "?")}, nil),
+		Payload: wamp.MustPayload(s.format, []any{strings.ToValidUTF8(text, "?")}, nil),
 	}
 	if errors.Is(s.Send(refusal), transport.ErrTooLarge) {
 		refusal.Payload = wamp.Payload{}
@@ -60,7 +60,7 @@ func (s *Session) Refuse(of wamp.MessageType, request wamp.ID, uri, sentence str
 // text is shortened or left out.
 func (s *Session) sendClosing(m *wamp.Message) {
 	if !s.Finishes() {
-		s.outlet.close()
+		s.gate.close()
 	}
 	for errors.Is(s.sendInOrder(nil, m), transport.ErrTooLarge) && !m.Dict.Empty() {
 		text, _ := m.Dict.Str("message")

@@ -10,7 +10,7 @@ const (
 	// maxInbox bounds the bytes of the waiting requests of a session. A single request may be larger.
 	maxInbox = 1 << 20
 	// requestOverhead is the approximate memory, in bytes, that a waiting request uses in addition to its message.
-	requestSize = 512
+	requestOverhead = 512
 	// inboxPoll is the interval at which a session that has stopped reading rechecks conditions that do not call Wake, such
 	// as free memory.
 	inboxPoll = 50 * time.Millisecond
@@ -24,9 +24,9 @@ const (
 // reserve reserves memory for a message of the waiting request r. It blocks until there is enough, which slows the client
 // down. It returns false if r has left the inbox meanwhile.
 func (s *Session) reserve(r *request, size int) bool {
-	size += requestSize
+	size += requestOverhead
 	s.advanceUntil(func() bool {
-		if r.place == nil {
+		if r.element == nil {
 			return true
 		}
 		in := s.inbox
@@ -36,7 +36,7 @@ func (s *Session) reserve(r *request, size int) bool {
 		}
 		return false
 	}, s.breakDeadlock)
-	return r.place != nil
+	return r.element != nil
 }
 
 func (s *Session) release(r *request) {
@@ -49,11 +49,11 @@ func (s *Session) release(r *request) {
 // in the connection. It reports whether it refused a call. Other requests need not be refused, since their waits are
 // bounded.
 func (s *Session) breakDeadlock() bool {
-	in, patience := s.inbox, stuckAfter
+	in, timeout := s.inbox, stuckAfter
 	if in.notReady {
-		patience = inboxPoll
+		timeout = inboxPoll
 	}
-	if s.admitter == nil || time.Since(in.moved) < patience || !s.admitter.Awaited() && len(s.protocol.progressive) == 0 && !s.PeerClosed() {
+	if s.admitter == nil || time.Since(in.progressAt) < timeout || !s.admitter.Awaited() && len(s.protocol.progressive) == 0 && !s.PeerClosed() {
 		return false
 	}
 	for e := in.requests.Back(); e != nil; e = e.Prev() {

@@ -25,8 +25,8 @@ type changes struct {
 }
 
 type changeWait struct {
-	over chan struct{}
-	late *time.Timer
+	done    chan struct{}
+	timeout *time.Timer
 }
 
 // BeginChange records that the session is about to request a change to the routing state, such as a registration. Its later
@@ -49,8 +49,8 @@ func (s *Session) endChangeWait() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.wait != nil {
-		c.wait.late.Stop()
-		close(c.wait.over)
+		c.wait.timeout.Stop()
+		close(c.wait.done)
 		c.wait = nil
 		s.Wake()
 	}
@@ -66,7 +66,7 @@ func (s *Session) beginChangeWait() *changeWait {
 		return nil
 	}
 	if c.wait == nil {
-		c.wait = &changeWait{over: make(chan struct{}), late: time.AfterFunc(changesWait, func() {
+		c.wait = &changeWait{done: make(chan struct{}), timeout: time.AfterFunc(changesWait, func() {
 			c.timedOut.Store(true)
 			s.endChangeWait()
 		})}
@@ -76,7 +76,7 @@ func (s *Session) beginChangeWait() *changeWait {
 
 // changesInEffect reports whether m can be handled without waiting for the session's pending registrations and
 // subscriptions. After a false result, Wake is called when the wait ends.
-func (s *Session) inEffect(m *wamp.Message) bool {
+func (s *Session) changesInEffect(m *wamp.Message) bool {
 	return s.changes.open.Load() == 0 || m.Type != wamp.Call && m.Type != wamp.Publish || s.beginChangeWait() == nil
 }
 
@@ -86,7 +86,7 @@ func (s *Session) AwaitChanges() {
 	if w := s.beginChangeWait(); w != nil {
 		s.conn.Via().BeforeWait()
 		select {
-		case <-w.over:
+		case <-w.done:
 		case <-s.ctx.Done():
 		}
 	}

@@ -16,7 +16,7 @@ import (
 const CloseNormal = "wamp.close.normal"
 
 // goodbyeReplyReason returns the reason for the GOODBYE with which the router answers the client's GOODBYE.
-func (s *Session) farewellReason() string {
+func (s *Session) goodbyeReplyReason() string {
 	if s.Crossbar() {
 		return CloseNormal
 	}

@@ -18,7 +18,7 @@ import (
 // connection uses it.
 type accessState struct {
 	cache    access.Cache
-	lastRole atomic.Pointer[roleIn]
+	lastRole atomic.Pointer[cachedRole]
 	// prefetched lists the authorizer's answers that were fetched while the current message waited in the inbox, or is nil.
 	// Each answer is used once.
 	prefetched *reply
@@ -55,7 +55,7 @@ func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, 
 	}
 	if early != nil && early.question.By == *d.Ask && !s.cache.Dropped(early.answer) {
 		s.lastAnswer = early.answer
-	} else if s.lastAnswer = s.cached(*d.Ask, r); s.lastAnswer == nil {
+	} else if s.lastAnswer = s.cachedAnswer(*d.Ask, r); s.lastAnswer == nil {
 		s.Via().BeforeWait()
 		s.lastAnswer = s.answerTo(*d.Ask, r, options)
 	}
@@ -102,7 +102,7 @@ func (s *Session) Reconsider(r access.Request, last *access.Answer) (answer *acc
 	return answer, true
 }
 
-func (s *Session) cached(by auth.Authorizer, r access.Request) *access.Answer {
+func (s *Session) cachedAnswer(by auth.Authorizer, r access.Request) *access.Answer {
 	if a := s.cache.Get(by, r); s.cfg.Authorizers.Current(a) {
 		return a
 	}
@@ -157,7 +157,7 @@ func (s *Session) questionAbout(role *auth.Role, r access.Request, options wamp.
 	if d.Ask == nil {
 		return nil, d.Refuses(r.Action)
 	}
-	answer := s.cached(*d.Ask, r)
+	answer := s.cachedAnswer(*d.Ask, r)
 	if answer == nil {
 		return access.NewQuestion(*d.Ask, r, options), false
 	}
@@ -183,7 +183,7 @@ var requestActions = map[wamp.MessageType]auth.Action{
 
 // askInOrder sends the questions of q, which must not be empty, to the authorizer and waits for the answers. It skips the
 // second question if the first answer refuses the message. It may be called from any goroutine.
-func (s *Session) askInTurn(q questions) *reply {
+func (s *Session) askInOrder(q questions) *reply {
 	if q.own == nil {
 		return s.ask(q.second)
 	}
@@ -219,7 +219,7 @@ func (s *Session) ask(q *access.Question) *reply {
 func (s *Session) Role() *auth.Role { return s.RoleIn(s.Access.Load()) }
 
 // cachedRole caches the result of RoleIn for one version of the realm's configuration.
-type roleIn struct {
+type cachedRole struct {
 	rules *auth.Realm
 	role  *auth.Role
 }
@@ -232,7 +232,7 @@ func (s *Session) RoleIn(rules *auth.Realm) *auth.Role {
 	}
 	role := rules.Role(s.Identity.Role.Name).ForClient(s.Identity.ProvenAuthID(), s.Identity.Attributes)
 	if rules == s.Access.Load() {
-		s.lastRole.Store(&roleIn{rules, role})
+		s.lastRole.Store(&cachedRole{rules, role})
 	}
 	return role
 }
@@ -294,7 +294,7 @@ func (s *Session) Denial(action auth.Action, uri string) (errorURI, text string)
 func (s *Session) Denied(action auth.Action, uri string) string {
 	text := fmt.Sprintf("the role %q may not %s %s in the realm %s", s.Identity.Role.Name, action, uri, s.Realm)
 	declared := s.Access.Load().Role(s.Identity.Role.Name)
-	if blame := access.Blame(declared, s.Identity.ProvenAuthID(), s.Identity.Attributes, access.Request{Action: action, URI: uri}); blame != "" {
+	if blame := access.ExplainPlaceholders(declared, s.Identity.ProvenAuthID(), s.Identity.Attributes, access.Request{Action: action, URI: uri}); blame != "" {
 		text += ": " + blame
 	}
 	return text

@@ -21,13 +21,13 @@ import (
 // DefersConversion reports whether converting details and payload to the client's serialization is too much work for the
 // goroutine that owns via, and should be left to Defer.
 func (s *Session) DefersConversion(via *backlog.Via, details wamp.Dict, payload wamp.Payload) bool {
-	return via.TooMuchWork(s.foreignBytes(&details, &payload)) && s.canDefer()
+	return via.TooMuchWork(s.bytesToConvert(&details, &payload)) && s.canDefer()
 }
 
 // MustDefer reports whether m, a message of a call, must be sent with Defer. That is the case if converting m is too much
 // work for the sender, or if earlier messages are still queued and may yet fail.
 func (s *Session) MustDefer(via *backlog.Via, m *wamp.Message) bool {
-	return via.TooMuchWork(s.foreignBytes(&m.Dict, &m.Payload)) && s.canDefer() || s.queue.Load().isRunning()
+	return via.TooMuchWork(s.bytesToConvert(&m.Dict, &m.Payload)) && s.canDefer() || s.queue.Load().isRunning()
 }
 
 func (s *Session) canDefer() bool {
@@ -39,7 +39,7 @@ func (s *Session) canDefer() bool {
 func (s *Session) output() contract.Output { return s.conn.(contract.OutputReporter).Output() }
 
 // bytesToConvert returns how many bytes of details and payload are not in the client's serialization.
-func (s *Session) foreignBytes(details *wamp.Dict, payload *wamp.Payload) (n int) {
+func (s *Session) bytesToConvert(details *wamp.Dict, payload *wamp.Payload) (n int) {
 	if details.Format != s.format {
 		n += len(details.Raw)
 	}
@@ -54,13 +54,13 @@ func (s *Session) foreignBytes(details *wamp.Dict, payload *wamp.Payload) (n int
 // d.Done is called once.
 func (s *Session) Defer(via *backlog.Via, d contract.Deferred) error {
 	e := copyForQueue(d)
-	e.converts = d.Shared != nil || s.foreignBytes(&d.Dict, &d.Payload) > 0
+	e.converts = d.Shared != nil || s.bytesToConvert(&d.Dict, &d.Payload) > 0
 	if !s.beginSend(d.Type) {
 		e.finish(nil)
 		return nil
 	}
 	defer s.awaitQueueLimit(via, e.size) // may block, so it must run after gate.leave
-	defer s.outlet.leave()
+	defer s.gate.leave()
 	return s.queueMessage(via, e)
 }
 
@@ -99,7 +99,7 @@ func (s *Session) sendChecked(via *backlog.Via, m *wamp.Message) error {
 	if m.Type != wamp.Registered && m.Type != wamp.Subscribed {
 		defer s.awaitQueueLimit(via, wamp.SizeHint(m)) // may block, so it must run after gate.leave
 	}
-	defer s.outlet.leave()
+	defer s.gate.leave()
 	return s.sendInOrder(via, m)
 }
 
@@ -129,7 +129,7 @@ func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 // function leaves.
 func (s *Session) sendEncodedChecked(via *backlog.Via, message []byte) error {
 	defer s.awaitQueueLimit(via, len(message)) // may block, so it must run after gate.leave
-	defer s.outlet.leave()
+	defer s.gate.leave()
 	if s.plainAutobahn.Load() {
 		if err := checkEncodedForAutobahn(s.format, message); err != nil {
 			return err
@@ -172,7 +172,7 @@ func (s *Session) compresses(size int) bool { return s.compressed && size >= s.o
 
 // prepare returns a message in the client's serialization, or the reason why the client cannot read it.
 func (s *Session) prepare(m *wamp.Message) (*wamp.Message, error) {
-	if s.foreignBytes(&m.Dict, &m.Payload) > 0 {
+	if s.bytesToConvert(&m.Dict, &m.Payload) > 0 {
 		payload, err := s.Convert(m.Payload)
 		if err != nil {
 			return nil, err

@@ -4,7 +4,7 @@ import "github.com/wamp-operator/wamp-operator/router/wamp"
 
 // refuseTooDeep handles a message whose arguments exceed the maximum nesting depth. It refuses the request, or rewrites m to
 // a CANCEL or ERROR that ends the call. The session continues.
-func (s *Session) tooDeep(m *wamp.Message, why string) (Step, *Refusal) {
+func (s *Session) refuseTooDeep(m *wamp.Message, why string) (Step, *Refusal) {
 	step, err := s.protocol.Receive(m)
 	switch {
 	case err != nil:

@@ -29,7 +29,7 @@ const (
 // startedRequests records which calls and publications the router has started, for a client that repeats the others after
 // GOODBYE. The connection's reader writes it before it checks that the session is open. The sender of GOODBYE reads it after
 // it has marked the session as leaving. So either the GOODBYE accounts for a request, or that request is never started.
-type begun struct {
+type startedRequests struct {
 	last       atomic.Uint64
 	publishing atomic.Bool
 	// goodbye sends a GOODBYE that was delayed until the current publication is handled. It is nil if none is pending.
@@ -40,22 +40,22 @@ type begun struct {
 // handleRecorded passes the new request s.in to the handler, after recording a CALL or PUBLISH in s.started. It must not be
 // used for a lease renewal that overtakes earlier requests.
 func (s *Session) handleRecorded() {
-	if s.begun == nil || s.in.Type != wamp.Call && s.in.Type != wamp.Publish {
+	if s.started == nil || s.in.Type != wamp.Call && s.in.Type != wamp.Publish {
 		s.handle(false)
 		return
 	}
 	if s.in.Type == wamp.Publish {
-		s.begun.publishing.Store(true)
+		s.started.publishing.Store(true)
 		defer s.endPublication()
 	}
-	s.begun.last.Store(max(s.begun.last.Load(), uint64(s.in.Request)))
+	s.started.last.Store(max(s.started.last.Load(), uint64(s.in.Request)))
 	if s.Open() {
 		s.handle(false)
 	}
 }
 
 func (s *Session) endPublication() {
-	s.begun.publishing.Store(false)
+	s.started.publishing.Store(false)
 	if !s.Open() {
 		s.sendDelayedGoodbye()
 	}
@@ -64,28 +64,28 @@ func (s *Session) endPublication() {
 // sendGoodbye sends the router's GOODBYE. At shutdown it may delay the GOODBYE until the publication that is being handled
 // has got its PUBLISHED. Called with welcomeMu held, when the session is no longer open.
 func (s *Session) sendGoodbye(reason, message string) {
-	if s.begun == nil || reason != wamp.CloseSystemShutdown || !s.begun.publishing.Load() {
-		s.sendClosing(s.routersGoodbye(reason, message))
+	if s.started == nil || reason != wamp.CloseSystemShutdown || !s.started.publishing.Load() {
+		s.sendClosing(s.buildGoodbye(reason, message))
 		return
 	}
 	timer := time.AfterFunc(publicationWait, s.sendDelayedGoodbye)
-	s.begun.goodbye = func() {
+	s.started.goodbye = func() {
 		timer.Stop()
-		s.sendClosing(s.routersGoodbye(reason, message))
+		s.sendClosing(s.buildGoodbye(reason, message))
 	}
 }
 
 func (s *Session) sendDelayedGoodbye() {
 	s.welcomeMu.Lock()
 	defer s.welcomeMu.Unlock()
-	if send := s.begun.goodbye; send != nil {
-		s.begun.goodbye = nil
+	if send := s.started.goodbye; send != nil {
+		s.started.goodbye = nil
 		send()
 	}
 }
 
-// routersGoodbye returns the GOODBYE with which the router ends the session. Called with welcomeMu held.
-func (s *Session) routersGoodbye(reason, message string) *wamp.Message {
+// buildGoodbye returns the GOODBYE with which the router ends the session. Called with welcomeMu held.
+func (s *Session) buildGoodbye(reason, message string) *wamp.Message {
 	details := map[string]any{}
 	if message == "" && s.DrainTimedOut.Load() {
 		message = "the router stops, and its drainTimeout is over"
@@ -94,7 +94,7 @@ func (s *Session) routersGoodbye(reason, message string) *wamp.Message {
 		details["message"] = message
 	}
 	switch {
-	case s.begun == nil:
+	case s.started == nil:
 	case s.evicted.Load():
 		// With this reason the client would repeat all its open calls, even those that have run.
 		if reason == wamp.CloseDrained {
@@ -104,7 +104,7 @@ func (s *Session) routersGoodbye(reason, message string) *wamp.Message {
 	case s.answeredAll():
 		reason = wamp.CloseDrained
 	default:
-		details[lastRequestKey] = s.begun.last.Load()
+		details[lastRequestKey] = s.started.last.Load()
 	}
 	farewell := goodbye(reason)
 	if len(details) > 0 {
@@ -117,7 +117,7 @@ func (s *Session) routersGoodbye(reason, message string) *wamp.Message {
 // call as open until its answer is sent.
 func (s *Session) answeredAll() bool {
 	h, ok := s.handler.(OpenCalls)
-	return ok && !s.callsEnded && !s.begun.publishing.Load() && h.OpenCalls() == 0
+	return ok && !s.callsEnded && !s.started.publishing.Load() && h.OpenCalls() == 0
 }
 
 // beforeEndOfCalls must be called before open calls are ended without an answer. Otherwise answeredAll would count them as

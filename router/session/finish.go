@@ -23,12 +23,12 @@ const (
 // started, and repeats them at another router. Other libraries expect no message after GOODBYE. Finishes is false after
 // Evict.
 func (s *Session) Finishes() bool {
-	return s.finishes && s.protocol.phase.Load() == leaving && !s.evicted.Load()
+	return s.isGoClient && s.protocol.phase.Load() == leaving && !s.evicted.Load()
 }
 
 // RepeatsCalls reports whether the client is known to reconnect after GOODBYE and to repeat the calls that were not
 // executed.
-func (s *Session) RepeatsCalls() bool { return s.finishes || s.repeatsCalls }
+func (s *Session) RepeatsCalls() bool { return s.isGoClient || s.repeatsCalls }
 
 // MarksTimeouts reports whether timeout errors for this client carry a keyword argument if the call reached no callee. Only
 // clients that repeat calls get it, since others may map the error to an exception without keyword arguments. Realms that
@@ -41,7 +41,7 @@ func (s *Session) MarksTimeouts() bool { return s.RepeatsCalls() && !s.Crossbar(
 // The exception is the Go client at shutdown, which waits for answers after GOODBYE. Its calls stay queued for up to
 // finishWithin, and the dealer refuses the remaining calls when the session ends.
 func (s *Session) withdrawCalls(reason string) {
-	awaitsAnswers := s.finishes && reason == wamp.CloseSystemShutdown
+	awaitsAnswers := s.isGoClient && reason == wamp.CloseSystemShutdown
 	handler, ok := s.handler.(contract.CallWithdrawer)
 	if ok && s.RepeatsCalls() && !awaitsAnswers && !s.evicted.Load() {
 		handler.WithdrawCalls()

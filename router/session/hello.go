@@ -29,8 +29,8 @@ type Attribute struct{ Name, Value string }
 
 // Limits of the attributes that are kept for the lifetime of a session.
 const (
-	mostAttributes  = 16
-	attributeLength = 255
+	maxAttributes      = 16
+	maxAttributeLength = 255
 )
 
 // Refusal is why a client is not admitted. The answer is ABORT with URI and Message. Nothing is
@@ -93,7 +93,7 @@ func parseHello(m *wamp.Message) (Hello, *Refusal) {
 		case "authmethod", "authprovider", "realm", "session": // only the router sets these, so ignore the client's values
 		default:
 			text, _ := value.Str()
-			if text != "" && len(text) <= attributeLength && len(key) <= attributeLength && len(hello.Attributes) < mostAttributes {
+			if text != "" && len(text) <= maxAttributeLength && len(key) <= maxAttributeLength && len(hello.Attributes) < maxAttributes {
 				hello.Attributes = append(hello.Attributes, Attribute{strings.Clone(key), strings.Clone(text)})
 			}
 		}

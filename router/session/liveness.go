@@ -7,4 +7,4 @@ func (s *Session) Liveness() liveness.Conn { return liveness.Of(s.conn) }
 
 // AnswersRawSocketPings reports whether the client's library is known to answer pings on RawSocket. Only this project's Go
 // client qualifies: Autobahn|Python closes the connection when it is pinged, and sends no agent in HELLO.
-func (s *Session) AnswersRawSocketPings() bool { return s.finishes }
+func (s *Session) AnswersRawSocketPings() bool { return s.isGoClient }

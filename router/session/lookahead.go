@@ -23,10 +23,10 @@ type lookahead struct {
 	unasked *list.Element // the oldest request that inquire has yet to process
 	// first maps a message type and URI to the first authorizer call about them. Later requests with the same key wait for
 	// its answer, since that may be cacheable.
-	first map[subject]*inquiry
+	first map[inquiryKey]*inquiry
 }
 
-type subject struct {
+type inquiryKey struct {
 	request wamp.MessageType
 	uri     string
 }
@@ -40,7 +40,7 @@ type inquiry struct {
 func (i *inquiry) answered() bool { return i.reply.Load() != nil }
 
 // hasStaleAnswer reports whether the authorizer's answer about r has been invalidated, and is older than answerGrace.
-func (s *Session) stale(r *request) bool {
+func (s *Session) hasStaleAnswer(r *request) bool {
 	if r.inquiry == nil {
 		return false
 	}
@@ -52,8 +52,8 @@ func (s *Session) stale(r *request) bool {
 // the later requests.
 func (s *Session) decidable(oldest *request) bool {
 	in := s.inbox
-	if s.stale(oldest) {
-		in.unasked = oldest.place // the answers about later requests are likely to be stale too
+	if s.hasStaleAnswer(oldest) {
+		in.unasked = oldest.element // the answers about later requests are likely to be stale too
 	}
 	// Check the oldest request each time, since its cached answer may have expired.
 	if !s.inquire(oldest) {
@@ -68,14 +68,14 @@ func (s *Session) decidable(oldest *request) bool {
 // inquire starts an authorizer call about r, if r needs one. It returns false if the answer to another authorizer call has
 // to arrive first.
 func (s *Session) inquire(r *request) bool {
-	if s.stale(r) {
+	if s.hasStaleAnswer(r) {
 		r.inquiry = nil
 	}
 	if r.inquiry != nil {
 		return true
 	}
 	in := s.inbox
-	first := in.first[subject{r.Type, r.URI}]
+	first := in.first[inquiryKey{r.Type, r.URI}]
 	if first != nil && !first.answered() {
 		return false
 	}
@@ -89,7 +89,7 @@ func (s *Session) inquire(r *request) bool {
 	r.inquiry = &inquiry{}
 	s.inquiries.Add(1)
 	go func(i *inquiry) {
-		got := s.askInTurn(open)
+		got := s.askInOrder(open)
 		i.arrived = time.Now()
 		i.reply.Store(got)
 		s.inquiries.Add(-1)
@@ -97,9 +97,9 @@ func (s *Session) inquire(r *request) bool {
 	}(r.inquiry)
 	if first == nil {
 		if in.first == nil || len(in.first) >= maxInquiries {
-			in.first = map[subject]*inquiry{}
+			in.first = map[inquiryKey]*inquiry{}
 		}
-		in.first[subject{r.Type, strings.Clone(r.URI)}] = r.inquiry
+		in.first[inquiryKey{r.Type, strings.Clone(r.URI)}] = r.inquiry
 	}
 	return true
 }

@@ -6,22 +6,22 @@ import (
 )
 
 // gateClosed is the bit of sendGate.state that is set once no more messages may be sent.
-const outletClosed = 1 << 30
+const gateClosed = 1 << 30
 
 // sendGate ensures that ABORT or GOODBYE is the last message of a session. Client libraries treat a later message as a
 // protocol violation, but many goroutines send answers and events until the connection's reader has removed the session.
 //
 // A sender calls enter, sends its message, and calls leave. The sender of the last message calls close first.
-type outlet struct {
+type sendGate struct {
 	// state holds the flag gateClosed and, in its lower bits, the number of senders between enter and leave.
 	state atomic.Int32
 }
 
 // enter reports whether a message may be sent. If so, leave must follow, and nothing between the two may block.
-func (o *outlet) enter() bool {
+func (o *sendGate) enter() bool {
 	for {
 		state := o.state.Load()
-		if state&outletClosed != 0 {
+		if state&gateClosed != 0 {
 			return false
 		}
 		if o.state.CompareAndSwap(state, state+1) {
@@ -30,12 +30,12 @@ func (o *outlet) enter() bool {
 	}
 }
 
-func (o *outlet) leave() { o.state.Add(-1) }
+func (o *sendGate) leave() { o.state.Add(-1) }
 
 // close rejects new senders, and waits until all current senders have called leave.
-func (o *outlet) close() {
-	o.state.Or(outletClosed)
-	for o.state.Load() != outletClosed {
+func (o *sendGate) close() {
+	o.state.Or(gateClosed)
+	for o.state.Load() != gateClosed {
 		runtime.Gosched()
 	}
 }

@@ -67,9 +67,9 @@ func (p *Protocol) Receive(m *wamp.Message) (Step, error) {
 	case joined:
 		return p.inSession(m)
 	case opening:
-		return p.before(m, wamp.Hello, Admit, opening, "HELLO: a session begins with HELLO")
+		return p.inHandshake(m, wamp.Hello, Admit, opening, "HELLO: a session begins with HELLO")
 	case challenged:
-		return p.before(m, wamp.Authenticate, Verify, challenged, "AUTHENTICATE: answer the CHALLENGE first")
+		return p.inHandshake(m, wamp.Authenticate, Verify, challenged, "AUTHENTICATE: answer the CHALLENGE first")
 	case deciding:
 		return Ignore, violation("%s before the router answered", m.Type)
 	case leaving:
@@ -82,7 +82,7 @@ func (p *Protocol) Receive(m *wamp.Message) (Step, error) {
 
 // inHandshake handles a message before the session is open. It returns step if m has the type want. Any other type except
 // ABORT and GOODBYE is a violation.
-func (p *Protocol) before(m *wamp.Message, want wamp.MessageType, step Step, from phase, why string) (Step, error) {
+func (p *Protocol) inHandshake(m *wamp.Message, want wamp.MessageType, step Step, from phase, why string) (Step, error) {
 	switch m.Type {
 	case want:
 		if p.phase.CompareAndSwap(from, deciding) {

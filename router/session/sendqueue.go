@@ -75,7 +75,7 @@ func copyForQueue(d contract.Deferred) *queuedMessage {
 
 func (e *queuedMessage) cost() int { return queuedOverhead + e.size }
 
-func (e *queuedMessage) isCostly() bool { return e.converts || e.compresses }
+func (e *queuedMessage) needsEncoding() bool { return e.converts || e.compresses }
 
 // countsAsEvent reports whether the message counts against softEvents and maxEvents.
 func (e *queuedMessage) countsAsEvent() bool {
@@ -199,7 +199,7 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 	if s.output().Closed {
 		return transport.ErrClosed
 	}
-	if e.isCostly() {
+	if e.needsEncoding() {
 		if hold := beforeEncoding.Load(); hold != nil {
 			(*hold)()
 		}
@@ -266,16 +266,16 @@ func (q *sendQueue) isRunning() bool { return q != nil && q.running.Load() }
 
 // full reports whether messages are queued and, together with the connection's buffer, exceed the connection's soft limit. q
 // may be nil.
-func (q *sendQueue) full() bool { return q != nil && q.holds((*sendQueue).fullLocked) }
+func (q *sendQueue) full() bool { return q != nil && q.check((*sendQueue).fullLocked) }
 
 // farBehind reports whether the queued messages alone exceed the connection's soft limit. Conversion may multiply their
 // size, so they slow streams down sooner than messages in the connection's buffer do. q may be nil.
 func (q *sendQueue) farBehind() bool {
-	return q != nil && q.holds(func(q *sendQueue) bool { return q.bytes > q.session.output().SoftLimit })
+	return q != nil && q.check(func(q *sendQueue) bool { return q.bytes > q.session.output().SoftLimit })
 }
 
 // check evaluates condition with mu held.
-func (q *sendQueue) holds(condition func(*sendQueue) bool) bool {
+func (q *sendQueue) check(condition func(*sendQueue) bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return condition(q)
@@ -303,9 +303,9 @@ func (q *sendQueue) atLimit() bool {
 	}
 	out := q.session.output()
 	memory := q.session.cfg.Memory
-	scarce := memory.Limit() > 0 && memory.Used() > memory.Limit()/2
+	lowOnMemory := memory.Limit() > 0 && memory.Used() > memory.Limit()/2
 	behindFirst := q.bytes - q.messages[0].cost()
-	return scarce || q.events > maxEvents || behindFirst > out.HardLimit/4 || q.bytes+out.Unread > out.HardLimit
+	return lowOnMemory || q.events > maxEvents || behindFirst > out.HardLimit/4 || q.bytes+out.Unread > out.HardLimit
 }
 
 // waitWhile waits until a condition is false or ctx ends. The condition is called with mu held, and must be false for an

@@ -48,7 +48,7 @@ func Start(ctx context.Context, c Config) (*Tracer, error) {
 		return nil, err
 	}
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { c.Logger.Warn("sending spans failed", "error", err) }))
-	about, err := describe(ctx, c)
+	about, err := newResource(ctx, c)
 	if err != nil { // the resource still has the valid attributes
 		c.Logger.Warn("OTEL_RESOURCE_ATTRIBUTES is malformed", "error", err)
 	}
@@ -61,7 +61,7 @@ func Start(ctx context.Context, c Config) (*Tracer, error) {
 
 // newResource returns the OpenTelemetry resource that identifies the router in all spans. OTEL_SERVICE_NAME and
 // OTEL_RESOURCE_ATTRIBUTES take precedence over c.
-func describe(ctx context.Context, c Config) (*resource.Resource, error) {
+func newResource(ctx context.Context, c Config) (*resource.Resource, error) {
 	return resource.New(ctx, resource.WithTelemetrySDK(), resource.WithAttributes(
 		attribute.String("service.name", "wamp-router"), attribute.String("service.namespace", c.Cluster),
 		attribute.String("service.instance.id", c.Replica), attribute.String("service.version", c.Version),

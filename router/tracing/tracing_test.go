@@ -4,7 +4,7 @@ import "testing"
 
 func TestEnvironmentHasPrecedence(t *testing.T) {
 	t.Setenv("OTEL_SERVICE_NAME", "shop-router")
-	about, err := describe(t.Context(), Config{Replica: "demo-0"})
+	about, err := newResource(t.Context(), Config{Replica: "demo-0"})
 	name, _ := about.Set().Value("service.name")
 	instance, _ := about.Set().Value("service.instance.id")
 	if err != nil || name.AsString() != "shop-router" || instance.AsString() != "demo-0" {

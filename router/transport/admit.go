@@ -25,10 +25,10 @@ type pendingConn struct {
 	local  bool // true for a Unix socket
 	// gotRequest is true once an HTTP request has arrived. Later read timeouts come from net/http itself, and do not
 	// indicate a slow handshake.
-	asked    atomic.Bool
-	served   atomic.Bool // an HTTP request was served, so closing is not counted as a refusal
-	timedOut atomic.Bool // the handshake took too long
-	foreign  atomic.Bool // the request's Origin header was refused
+	gotRequest    atomic.Bool
+	served        atomic.Bool // an HTTP request was served, so closing is not counted as a refusal
+	timedOut      atomic.Bool // the handshake took too long
+	originRefused atomic.Bool // the request's Origin header was refused
 
 	// trusted is true if the connection comes from Config.TrustedProxies. Between requests, such a connection is not counted
 	// toward MaxPerAddress. Only the goroutine that serves its requests uses remote, from and proxy.
@@ -186,7 +186,7 @@ func (s *Server) refuse(a *pendingConn, err error) {
 		switch {
 		case a.timedOut.Load() || errors.As(err, &late) && late.Timeout():
 			s.Stats.RefusedSlow.Add(1)
-		case !a.foreign.Load() && !errors.Is(err, overAddress):
+		case !a.originRefused.Load() && !errors.Is(err, overAddress):
 			s.Stats.RefusedOther.Add(1)
 		}
 	}
@@ -222,7 +222,7 @@ func (s *Server) sendRefusal(a *pendingConn, why error) {
 	if s.Refused != nil {
 		s.Refused(a.remote, why.Error())
 	}
-	if a.nc.SetDeadline(time.Now().Add(refusalTimeout)) != nil || s.secure(a) != nil {
+	if a.nc.SetDeadline(time.Now().Add(refusalTimeout)) != nil || s.handshakeTLS(a) != nil {
 		return
 	}
 	nc := a.stream()

@@ -60,12 +60,12 @@ func (p *conn) releasePiece(piece *backlog.Piece) {
 // mayQueue reports whether n more bytes may be queued for the peer, which already has queued bytes waiting. Called with
 // out.mu held.
 func (p *conn) mayQueue(queued, n int64) bool {
-	crowded := p.out.overBudget
+	overBudget := p.out.overBudget
 	p.out.overBudget = false
 	switch {
 	case queued+n > int64(p.cfg.HardLimit):
 		return false
-	case !crowded:
+	case !overBudget:
 		return true
 	}
 	w, limit := p.watcher, p.watcher.memory.Limit()
@@ -121,7 +121,7 @@ func (w *watcher) shed(stop chan struct{}) {
 	}
 	var slow []*conn
 	for p := range w.conns {
-		since := p.takeSince.Load()
+		since := p.writeSince.Load()
 		switch queued := p.out.queued.Load(); {
 		case p.failure.Load() != nil: // already closing, which will free its queue
 			excess -= queued

@@ -71,7 +71,7 @@ type Config struct {
 	EventLoop bool
 
 	// handshakeLimit and sessionLimit limit the size of received messages before and after Conn.Joined. See setSizes.
-	early, usual sizeLimit
+	handshakeLimit, sessionLimit sizeLimit
 }
 
 // Compression configures permessage-deflate (RFC 7692). It takes much CPU for each message, and

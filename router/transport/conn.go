@@ -103,9 +103,9 @@ type conn struct {
 	watch   atomic.Pointer[liveness.Watch] // nil unless the peer is a callee; see liveness.go
 	out     outbound
 
-	nc      net.Conn // a *tls.Conn under TLS
-	sock    stream   // reads from nc and writes to it
-	loop    *looped  // nil outside of an event loop
+	nc      net.Conn    // a *tls.Conn under TLS
+	sock    stream      // reads from nc and writes to it
+	loop    *loopReader // nil outside of an event loop
 	header  keptHeader
 	request atomic.Pointer[http.Header] // all headers of the opening HTTP request; see Info.Request
 	remote  net.Addr                    // the client's address
@@ -118,18 +118,18 @@ type conn struct {
 	in  inbound
 	via backlog.Via // belongs to the reading goroutine
 
-	signs outputSigns // evidence of how far the peer has read; see progress.go
+	readEvidence readEvidence // evidence of how far the peer has read; see progress.go
 
 	readLimit atomic.Pointer[sizeLimit] // the size limit of received messages; set by the reading goroutine
 	done      chan struct{}
 
-	failure   atomic.Pointer[error] // why this side dropped the connection, if it did
-	last      atomic.Pointer[func(error) *wamp.Message]
-	readSince atomic.Int64 // watcher.now() at the start of the current wait for input, or 0
-	takeSince atomic.Int64 // watcher.now() at the start of the current blocking write, or 0
-	closeBy   atomic.Int64 // the deadline for closing, on the watcher's clock; 0 while open
-	pinged    atomic.Int32 // pings since the last byte arrived
-	woken     atomic.Bool  // true if ReadMessage must return ErrWoken
+	failure    atomic.Pointer[error] // why this side dropped the connection, if it did
+	onEnd      atomic.Pointer[func(error) *wamp.Message]
+	readSince  atomic.Int64 // watcher.now() at the start of the current wait for input, or 0
+	writeSince atomic.Int64 // watcher.now() at the start of the current blocking write, or 0
+	closeBy    atomic.Int64 // the deadline for closing, on the watcher's clock; 0 while open
+	pinged     atomic.Int32 // pings since the last byte arrived
+	woken      atomic.Bool  // true if ReadMessage must return ErrWoken
 	// handling is true while the reading goroutine handles messages. It will then write deferred output before it waits; see
 	// deferWrite.
 	handling atomic.Bool
@@ -148,19 +148,19 @@ type conn struct {
 
 // outbound holds a connection's queued output and the state of its writer goroutine.
 type outbound struct {
-	mu         sync.Mutex
-	buf        backlog.Buffer // frames that wait to be written
-	messages   int            // number of messages in buf
-	writer     writerState
-	promised   bool          // a reading goroutine will flush the connection
-	brief      bool          // the writer was started for a ping, and ends when that is written
-	overBudget bool          // buf has grown although the memory budget is used up
-	idleSweeps uint8         // consecutive periodic checks that found the writer asleep
-	wake       chan struct{} // wakes the current writer goroutine
-	room       chan struct{} // closed when the queue has room again; nil without waiters
-	queued     atomic.Int64  // bytes in buf and those being written
-	code       CloseCode     // the close code for the last error of ReadMessage
-	reason     string
+	mu             sync.Mutex
+	buf            backlog.Buffer // frames that wait to be written
+	messages       int            // number of messages in buf
+	writer         writerState
+	flushScheduled bool          // a reading goroutine will flush the connection
+	pingOnly       bool          // the writer was started for a ping, and ends when that is written
+	overBudget     bool          // buf has grown although the memory budget is used up
+	idleSweeps     uint8         // consecutive periodic checks that found the writer asleep
+	wake           chan struct{} // wakes the current writer goroutine
+	room           chan struct{} // closed when the queue has room again; nil without waiters
+	queued         atomic.Int64  // bytes in buf and those being written
+	code           CloseCode     // the close code for the last error of ReadMessage
+	reason         string
 }
 
 // connParams holds the results of a handshake, from which newConn builds a connection.
@@ -177,7 +177,7 @@ type connParams struct {
 	proxy   net.Addr
 	state   *tls.ConnectionState // the TLS state if nc is not a *tls.Conn, as with long-poll
 	dialed  bool                 // this side is the client
-	loop    *looped
+	loop    *loopReader
 }
 
 // newConn returns a connection whose handshake is done.
@@ -186,12 +186,12 @@ func newConn(l connParams, cfg *Config, stats *Stats, w *watcher) *conn {
 		kind: l.kind, format: l.format, framing: l.framing, nc: l.nc, loop: l.loop, packing: l.packing, header: l.header,
 		remote: l.remote, proxy: l.proxy, state: l.state, cfg: cfg, stats: stats, watcher: w, done: make(chan struct{}),
 	}
-	p.readLimit.Store(&cfg.early)
+	p.readLimit.Store(&cfg.handshakeLimit)
 	if l.request != nil {
 		p.request.Store(new(l.request))
 	}
 	p.out.code = CloseNormal
-	p.in.limiter, p.in.free, p.in.writes = newRateLimiter(cfg), freeEarly, l.dialed
+	p.in.limiter, p.in.free, p.in.dialed = newRateLimiter(cfg), freeInHandshake, l.dialed
 	if p.loop != nil {
 		p.loop.conn, p.sock = p, &p.loop.stream
 	} else {
@@ -261,12 +261,12 @@ func (p *conn) fail(err error) {
 }
 
 // OnEnd implements Conn.
-func (p *conn) OnEnd(last func(why error) *wamp.Message) { p.last.Store(&last) }
+func (p *conn) OnEnd(last func(why error) *wamp.Message) { p.onEnd.Store(&last) }
 
 // lastMessage calls the function set by OnEnd, and returns its message. It returns nil for a WebSocket peer, which gets a
 // close frame instead.
 func (p *conn) lastMessage(why error) *wamp.Message {
-	if last := p.last.Load(); last != nil && p.kind != WebSocket {
+	if last := p.onEnd.Load(); last != nil && p.kind != WebSocket {
 		return (*last)(why)
 	}
 	return nil
@@ -274,14 +274,14 @@ func (p *conn) lastMessage(why error) *wamp.Message {
 
 // failed returns the reason why this side has dropped or closed the connection. If it has done neither, failed returns
 // fallback.
-func (p *conn) failed(otherwise error) error {
+func (p *conn) failed(fallback error) error {
 	if err := p.failure.Load(); err != nil {
 		return *err
 	}
 	if p.closing.Load() {
 		return ErrClosed
 	}
-	return otherwise
+	return fallback
 }
 
 // rawConn returns the underlying network connection: closing it cannot block on a lock of the TLS

@@ -22,12 +22,12 @@ const (
 // deflater implements permessage-deflate on one connection (RFC 7692). Without context takeover it
 // keeps no memory between messages: compressors and decompressors come from pools.
 type deflater struct {
-	cfg      *Compression
-	keepOut  bool        // context takeover: sent messages may refer to earlier ones
-	keepIn   bool        // context takeover: received messages may refer to earlier ones
-	keeper   *compressor // the connection's own compressor, if keepOut is true
-	window   []byte      // the last 32 KiB of decompressed input, if keepIn is true
-	inflated []byte      // the last decompressed message
+	cfg           *Compression
+	keepOut       bool        // context takeover: sent messages may refer to earlier ones
+	keepIn        bool        // context takeover: received messages may refer to earlier ones
+	ownCompressor *compressor // the connection's own compressor, if keepOut is true
+	window        []byte      // the last 32 KiB of decompressed input, if keepIn is true
+	inflated      []byte      // the last decompressed message
 }
 
 // negotiate answers a client's permessage-deflate offer. If it accepts the offer, it sets *accepted. It is called for each
@@ -105,14 +105,14 @@ func newCompressor(level int) (*compressor, error) {
 // compress appends the compressed message to dst. With context takeover, messages must be sent in
 // the order in which they were compressed.
 func (d *deflater) compress(dst, message []byte) ([]byte, error) {
-	c := d.keeper
+	c := d.ownCompressor
 	if c == nil {
 		var err error
 		if c, err = newCompressor(d.cfg.Level); err != nil {
 			return dst, err
 		}
 		if d.keepOut {
-			d.keeper = c
+			d.ownCompressor = c
 		}
 	}
 	c.out = dst
@@ -164,7 +164,7 @@ var decompressors = sync.Pool{New: func() any {
 // decompress returns the decompressed message, which is valid until the next call. It returns an error if the message is
 // invalid or exceeds limit, and stops allocating at that limit. It calls charge with the old and the new size before its
 // buffer grows.
-func (d *deflater) decompress(message []byte, most *sizeLimit, exchange func(old, size int) error) ([]byte, error) {
+func (d *deflater) decompress(message []byte, limit *sizeLimit, charge func(old, size int) error) ([]byte, error) {
 	in := decompressors.Get().(*decompressor)
 	defer decompressors.Put(in)
 	in.message, in.end = message, deflateEnd
@@ -175,17 +175,17 @@ func (d *deflater) decompress(message []byte, most *sizeLimit, exchange func(old
 	out := d.inflated[:0]
 	for {
 		if len(out) == cap(out) {
-			size := min(max(2*cap(out), readIdle), most.bytes+1)
-			if err := exchange(cap(out), size); err != nil {
+			size := min(max(2*cap(out), readIdle), limit.bytes+1)
+			if err := charge(cap(out), size); err != nil {
 				return nil, err
 			}
 			out = append(make([]byte, 0, size), out...)
 			d.inflated = out
 		}
-		n, err := in.r.Read(out[len(out):min(cap(out), most.bytes+1)])
+		n, err := in.r.Read(out[len(out):min(cap(out), limit.bytes+1)])
 		out = out[:len(out)+n]
-		if len(out) > most.bytes {
-			return nil, protocolError(CloseTooBig, "a compressed message has more than the %d bytes of the limit (%s)", most.bytes, most.name)
+		if len(out) > limit.bytes {
+			return nil, protocolError(CloseTooBig, "a compressed message has more than the %d bytes of the limit (%s)", limit.bytes, limit.name)
 		}
 		if err == io.EOF {
 			break

@@ -161,7 +161,7 @@ func TestCompressionHoldsNothing(t *testing.T) {
 	if err := c.Send(large(100_000)); err != nil {
 		t.Fatal(err)
 	}
-	if d := c.(*conn).packing.deflate; d.keeper != nil || d.window != nil {
+	if d := c.(*conn).packing.deflate; d.ownCompressor != nil || d.window != nil {
 		t.Error("it does")
 	}
 }

@@ -183,7 +183,7 @@ func (d *Dialer) dialRaw(ctx context.Context, u *url.URL, f wamp.Format, secure 
 	// The handshake ends when ctx does.
 	socket := nc // nc is assigned again while the callback may run
 	stop := context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Unix(1, 0)) })
-	framing, nc, err := d.shakeRaw(ctx, nc, u.Hostname(), f, secure)
+	framing, nc, err := d.handshakeRaw(ctx, nc, u.Hostname(), f, secure)
 	if !stop() && err == nil {
 		err = ctx.Err()
 	}
@@ -194,7 +194,7 @@ func (d *Dialer) dialRaw(ctx context.Context, u *url.URL, f wamp.Format, secure 
 	return newConn(connParams{nc: nc, kind: RawSocket, format: f, framing: framing, remote: nc.RemoteAddr(), dialed: true}, d.cfg, &d.Stats, d.watcher), nil
 }
 
-func (d *Dialer) shakeRaw(ctx context.Context, nc net.Conn, host string, f wamp.Format, secure bool) (*rawFraming, net.Conn, error) {
+func (d *Dialer) handshakeRaw(ctx context.Context, nc net.Conn, host string, f wamp.Format, secure bool) (*rawFraming, net.Conn, error) {
 	if secure {
 		config := &tls.Config{}
 		if d.TLS != nil {

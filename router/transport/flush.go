@@ -5,7 +5,7 @@ import "github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 // Flush implements backlog.Flusher.
 func (p *conn) Flush(now bool) {
 	p.out.mu.Lock()
-	p.out.promised = false
+	p.out.flushScheduled = false
 	state := p.out.writer
 	switch {
 	case state == writerBusy, p.out.buf.Len() == 0:
@@ -64,7 +64,7 @@ func (p *conn) deferWrite() bool {
 
 // writeDeferred writes the messages that were left to the reading goroutine, before it waits.
 func (p *conn) writeDeferred() {
-	if !p.in.writes {
+	if !p.in.dialed {
 		return
 	}
 	p.in.frames = 0

@@ -35,7 +35,7 @@ func (h *heartbeat) noteControl(kind frameKind, more bool) {
 // heartbeatDue reports whether the client should get an unsolicited pong at this periodic check. Queued output makes the
 // pong unnecessary.
 func (p *conn) heartbeatDue() bool {
-	if !p.heartbeat.wanted.Load() || p.in.writes { // in.dialed never changes, so any goroutine may read it
+	if !p.heartbeat.wanted.Load() || p.in.dialed { // in.dialed never changes, so any goroutine may read it
 		return false
 	}
 	input := p.heartbeat.input.Swap(false)

@@ -67,17 +67,17 @@ func (c *httpConn) Read(b []byte) (n int, err error) {
 	} else {
 		n, err = c.Conn.Read(b)
 	}
-	if late := net.Error(nil); err != nil && errors.As(err, &late) && late.Timeout() && !c.pending.asked.Load() {
+	if late := net.Error(nil); err != nil && errors.As(err, &late) && late.Timeout() && !c.pending.gotRequest.Load() {
 		c.pending.timedOut.Store(true)
 	}
-	if !c.known && !c.plausible(b[:n]) {
+	if !c.known && !c.mayBeHTTP(b[:n]) {
 		return 0, errNotHTTP
 	}
 	return n, err
 }
 
 // mayBeHTTP adds b to the bytes read so far, and reports whether they can still be the start of an HTTP request.
-func (c *httpConn) plausible(b []byte) bool {
+func (c *httpConn) mayBeHTTP(b []byte) bool {
 	c.word = append(c.word, b[:min(len(b), 16)]...)
 	for _, m := range methods {
 		if n := min(len(m), len(c.word)); string(c.word[:n]) == m[:n] {
@@ -161,7 +161,7 @@ func (s *Server) httpState(nc net.Conn, state http.ConnState) {
 
 func (s *Server) stopHTTP() { _ = s.http.Close() }
 
-const whatToDo = `This is a WAMP router. It speaks, on this port:
+const usageText = `This is a WAMP router. It speaks, on this port:
 
   WebSocket   ws://HOST:PORT/ws with the subprotocol wamp.2.json, wamp.2.msgpack or wamp.2.cbor
   RawSocket   tcp://HOST:PORT with the serializer JSON, MessagePack or CBOR
@@ -169,8 +169,8 @@ const whatToDo = `This is a WAMP router. It speaks, on this port:
 Connect with a WAMP client library.
 `
 
-// speaksTLS is the answer to an unencrypted HTTP request on a port with TLS.
-const speaksTLS = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n" +
+// tlsRequiredResponse is the answer to an unencrypted HTTP request on a port with TLS.
+const tlsRequiredResponse = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n" +
 	"This port speaks TLS: connect with wss:// (WebSocket), https:// (long-poll) or TLS (RawSocket).\n" +
 	"If you connect through a proxy, the proxy has to use TLS for its connections to this port too.\n"
 
@@ -178,7 +178,7 @@ const speaksTLS = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset
 // different paths.
 func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	from := r.Context().Value(pendingConnKey{}).(*pendingConn)
-	from.asked.Store(true)
+	from.gotRequest.Store(true)
 	if from.trusted {
 		defer s.endForwarded(from)
 		if err := s.beginForwarded(from, r.Header); err != nil {
@@ -195,8 +195,8 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	asked := strings.EqualFold(r.Header.Get("Upgrade"), "websocket")
-	if s.Requests != nil && !asked {
+	wantsUpgrade := strings.EqualFold(r.Header.Get("Upgrade"), "websocket")
+	if s.Requests != nil && !wantsUpgrade {
 		if handle := s.Requests(r.URL.EscapedPath()); handle != nil {
 			s.serveRequest(w, r, handle)
 			return
@@ -204,14 +204,14 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Connection", "close")
 	switch {
-	case !asked && r.URL.Path != "/" && r.URL.Path != "/ws":
+	case !wantsUpgrade && r.URL.Path != "/" && r.URL.Path != "/ws":
 		http.Error(w, "Not found. WebSocket connections go to /ws. Requests go to /REALM/call, if the WampRealm has spec.http.", http.StatusNotFound)
 	case r.Method != http.MethodGet:
 		w.Header().Set("Allow", http.MethodGet)
-		http.Error(w, whatToDo, http.StatusMethodNotAllowed)
-	case !asked:
+		http.Error(w, usageText, http.StatusMethodNotAllowed)
+	case !wantsUpgrade:
 		w.Header().Set("Upgrade", "websocket")
-		http.Error(w, whatToDo, http.StatusUpgradeRequired)
+		http.Error(w, usageText, http.StatusUpgradeRequired)
 	case !s.cfg.originAllowed(r):
 		s.refuseOrigin(w, r)
 	default:

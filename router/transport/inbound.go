@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	readIdle = 512      // size of the read buffer of a quiet connection
-	readBusy = 32 << 10 // size up to which full reads grow the buffer; messages may be larger
-	readKeep = 16 << 20 // largest buffer that is kept after a large message, unless memory is short
-	quiet    = 5 * time.Second
+	readIdle    = 512      // size of the read buffer of a quiet connection
+	readBusy    = 32 << 10 // size up to which full reads grow the buffer; messages may be larger
+	readKeep    = 16 << 20 // largest buffer that is kept after a large message, unless memory is short
+	quietPeriod = 5 * time.Second
 
 	smallReads = 64 // the buffer is halved after this many reads in a row used less than a quarter of it
 )
@@ -26,25 +26,25 @@ const (
 // inbound is the state of a connection's reading goroutine. buf[r:w] holds the bytes that have arrived and are not parsed
 // yet.
 type inbound struct {
-	buf      []byte
-	r, w     int
-	use      bufferUse
-	want     int          // the buffer size that suits recent traffic
-	small    int          // consecutive reads that used less than want/4
-	frame    frame        // the header of the last frame
-	parts    []byte       // the fragments of the current message so far
-	open     bool         // true while a fragmented message is incomplete
-	deflated bool         // true if the fragmented message is compressed
-	messages int          // messages read but not yet added to Stats
-	err      error        // the first error, which is returned from then on
-	limiter  *rateLimiter // nil without a message rate limit
-	frames   int          // frames handled since the last read or loop step; see framesAtOnce
-	begun    bool         // the last ReadMessage was interrupted, and the next one continues it
-	free     int          // buffers up to this size are not charged to the memory budget
-	gained   int          // bytes received since conn.progressAt was last updated
-	writes   bool         // true for a client, whose reading goroutine may also write; see deferWrite
-	began    int64        // watcher.now() at the start of the current wait for input, or 0
-	ponged   int64        // when the token bucket for pongs is full again; see mayPong
+	buf                []byte
+	r, w               int
+	use                bufferUse
+	want               int          // the buffer size that suits recent traffic
+	small              int          // consecutive reads that used less than want/4
+	frame              frame        // the header of the last frame
+	parts              []byte       // the fragments of the current message so far
+	open               bool         // true while a fragmented message is incomplete
+	deflated           bool         // true if the fragmented message is compressed
+	messages           int          // messages read but not yet added to Stats
+	err                error        // the first error, which is returned from then on
+	limiter            *rateLimiter // nil without a message rate limit
+	frames             int          // frames handled since the last read or loop step; see framesAtOnce
+	begun              bool         // the last ReadMessage was interrupted, and the next one continues it
+	free               int          // buffers up to this size are not charged to the memory budget
+	bytesSinceProgress int          // bytes received since conn.progressAt was last updated
+	dialed             bool         // true for a client, whose reading goroutine may also write; see deferWrite
+	began              int64        // watcher.now() at the start of the current wait for input, or 0
+	pongsRefilledAt    int64        // when the token bucket for pongs is full again; see mayPong
 }
 
 func (in *inbound) start(early []byte) {
@@ -258,7 +258,7 @@ func (p *conn) countFrame(length int) error {
 		p.via.Flush()
 		p.writeDeferred()
 		runtime.Gosched()
-		p.handling.Store(p.in.writes)
+		p.handling.Store(p.in.dialed)
 	}
 	p.in.frames += 1 + length/bytesOfFrame
 	return nil
@@ -268,7 +268,7 @@ func (p *conn) countFrame(length int) error {
 // is not known yet.
 func (p *conn) fill(total int) error {
 	in := &p.in
-	if p.loop == nil && (!in.writes || !p.sock.Direct()) { // otherwise loopReader.Step or Socket.BeforeWait does this
+	if p.loop == nil && (!in.dialed || !p.sock.Direct()) { // otherwise loopReader.Step or Socket.BeforeWait does this
 		in.frames = 0
 		p.writeDeferred()
 	}
@@ -303,7 +303,7 @@ func (p *conn) fill(total int) error {
 	}
 	p.readSince.Store(0)
 	if n > 0 {
-		if in.writes {
+		if in.dialed {
 			p.handling.Store(true)
 		}
 		in.w += n
@@ -371,7 +371,7 @@ func (p *conn) resize(size int) error {
 		}
 	}
 	in.move(size)
-	p.largeBuffer.Store(size > freeEarly)
+	p.largeBuffer.Store(size > freeInHandshake)
 	return nil
 }
 
@@ -392,7 +392,7 @@ func (in *inbound) compact(total int) {
 // small reads decrease it, and a long wait resets it to the minimum.
 func (in *inbound) adapt(waited time.Duration) {
 	switch {
-	case waited >= quiet:
+	case waited >= quietPeriod:
 		in.want, in.small = readIdle, 0
 	case in.w == len(in.buf):
 		in.want, in.small = max(in.want, min(2*in.want, readBusy)), 0

@@ -18,10 +18,10 @@ const (
 )
 
 // silenceError is an error with its own text that matches ErrSilent in errors.Is.
-type silence string
+type silenceError string
 
-func (s silence) Error() string      { return string(s) }
-func (silence) Is(target error) bool { return target == ErrSilent }
+func (s silenceError) Error() string      { return string(s) }
+func (silenceError) Is(target error) bool { return target == ErrSilent }
 
 // livenessConn implements liveness.Conn.
 type livenessConn struct{ p *conn }
@@ -64,7 +64,7 @@ func (c livenessConn) Ping() {
 func (c livenessConn) Drop(why string) {
 	if !c.p.closing.Load() {
 		c.p.stats.Silences.Add(1)
-		c.p.fail(silence(why))
+		c.p.fail(silenceError(why))
 	}
 }
 

@@ -71,7 +71,7 @@ func (s *Server) serveLongPoll(w http.ResponseWriter, r *http.Request, path stri
 	case "receive":
 		s.pollReceive(w, r, p)
 	case "close":
-		_ = p.far.Close()
+		_ = p.httpEnd.Close()
 		w.WriteHeader(http.StatusNoContent)
 	default:
 		http.Error(w, fmt.Sprintf("Unknown request %q: use send, receive or close.", verb), http.StatusNotFound)
@@ -104,22 +104,22 @@ func (s *Server) openPoll(w http.ResponseWriter, r *http.Request) {
 
 // startPoll opens a long-poll session, and responds with its id.
 func (s *Server) startPoll(w http.ResponseWriter, r *http.Request, f wamp.Format, k batching) {
-	asked := r.Context().Value(pendingConnKey{}).(*pendingConn)
-	asked.served.Store(true)
+	opener := r.Context().Value(pendingConnKey{}).(*pendingConn)
+	opener.served.Store(true)
 	if err := s.countConn(); err != nil {
 		s.Stats.RefusedFull.Add(1)
 		s.tooMany(w, err)
 		return
 	}
 	// The session has its own pendingConn, since it outlives the connection that opened it.
-	a := &pendingConn{remote: asked.remote, local: asked.local}
+	a := &pendingConn{remote: opener.remote, local: opener.local}
 	if err := s.countAddress(a); err != nil {
 		s.uncount(a.from)
-		s.warnOfSharedAddress(asked, r.Header, perAddressSetting)
+		s.warnOfSharedAddress(opener, r.Header, perAddressSetting)
 		s.tooMany(w, err)
 		return
 	}
-	p, l := s.newPoll(asked, r, f, k)
+	p, l := s.newPoll(opener, r, f, k)
 	s.mu.Lock()
 	if s.closed {
 		s.mu.Unlock()
@@ -143,19 +143,19 @@ func (s *Server) tooMany(w http.ResponseWriter, why error) {
 	http.Error(w, why.Error(), http.StatusServiceUnavailable)
 }
 
-func (s *Server) newPoll(asked *pendingConn, r *http.Request, f wamp.Format, k batching) (*poll, *conn) {
+func (s *Server) newPoll(opener *pendingConn, r *http.Request, f wamp.Format, k batching) (*poll, *conn) {
 	near, far := net.Pipe()
 	cfg := *s.cfg
 	// Long-poll needs no pings, because polls show that the client is alive. A client reads nothing between polls, so
 	// WriteTimeout must exceed the idle timeout.
 	cfg.KeepAlive, cfg.WriteTimeout = -1, s.cfg.LongPoll.IdleTimeout+time.Second
-	p := &poll{id: rand.Text(), batch: k, far: far, timeout: s.cfg.LongPoll.IdleTimeout, fetched: make(chan struct{}, 1)}
+	p := &poll{id: rand.Text(), batch: k, httpEnd: far, timeout: s.cfg.LongPoll.IdleTimeout, fetched: make(chan struct{}, 1)}
 	l := connParams{
-		nc: &pollEnd{Conn: near, local: asked.nc.LocalAddr()}, kind: LongPoll, format: f, framing: &pollFraming{batch: k},
-		header: keepHeader(r.Header), request: wholeHeader(r), remote: asked.remote, proxy: asked.proxy,
+		nc: &pollEnd{Conn: near, local: opener.nc.LocalAddr()}, kind: LongPoll, format: f, framing: &pollFraming{batch: k},
+		header: keepHeader(r.Header), request: wholeHeader(r), remote: opener.remote, proxy: opener.proxy,
 	}
-	if asked.tls != nil {
-		state := asked.tls.ConnectionState()
+	if opener.tls != nil {
+		state := opener.tls.ConnectionState()
 		l.state = &state
 	}
 	p.conn = newConn(l, &cfg, &s.Stats, s.watcher)
@@ -181,7 +181,7 @@ func (s *Server) servePoll(a *pendingConn, p *poll, l *conn) {
 func (s *Server) pollSend(w http.ResponseWriter, r *http.Request, p *poll) {
 	most := p.conn.readLimit.Load()
 	body, tooLong := s.body(w, r, most)
-	if tooLong > 0 && *most != p.conn.cfg.usual {
+	if tooLong > 0 && *most != p.conn.cfg.sessionLimit {
 		p.refuse(tooLong)
 	}
 	if body == nil {

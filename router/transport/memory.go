@@ -15,8 +15,8 @@ import (
 // conversions and copies that are not charged, and the container must have room for that.
 
 const (
-	freeEarly = 4 << 10  // largest read buffer that is not charged before the session is open
-	freeUsual = readBusy // largest read buffer that is not charged in an open session
+	freeInHandshake = 4 << 10  // largest read buffer that is not charged before the session is open
+	freeInSession   = readBusy // largest read buffer that is not charged in an open session
 )
 
 // setMemory sets the router's memory budget, which may be nil, and creates its child budget for received messages.
@@ -112,8 +112,8 @@ func (p *conn) awaitMemory(room *budget.Room) error {
 // progress records the arrival of n more bytes of a large message. A slow trickle is not progress: an eighth of the
 // message's memory must arrive within the time that dropStalled allows.
 func (p *conn) progress(n int) {
-	if p.in.gained += n; p.progressAt.Load() == 0 || p.in.gained >= int(p.inputMemory.Load()/8) {
-		p.in.gained = 0
+	if p.in.bytesSinceProgress += n; p.progressAt.Load() == 0 || p.in.bytesSinceProgress >= int(p.inputMemory.Load()/8) {
+		p.in.bytesSinceProgress = 0
 		p.progressAt.Store(p.watcher.now())
 	}
 }
@@ -163,18 +163,18 @@ func (p *conn) giveInput() {
 func (p *conn) Joined() {
 	p.request.Store(nil)
 	p.in.use = bufferStale
-	p.bound(&p.cfg.usual, freeUsual)
+	p.setInputLimits(&p.cfg.sessionLimit, freeInSession)
 }
 
 // Left implements Conn.
 func (p *conn) Left() {
-	p.bound(&p.cfg.early, freeEarly)
+	p.setInputLimits(&p.cfg.handshakeLimit, freeInHandshake)
 	p.SetRatePolicy(nil)
 }
 
 // setInputLimits sets the size limit for received messages. free is the size up to which a read buffer is not charged to the
 // memory budget.
-func (p *conn) bound(most *sizeLimit, free int) {
+func (p *conn) setInputLimits(most *sizeLimit, free int) {
 	p.readLimit.Store(most)
 	in := &p.in
 	in.free = free
@@ -249,7 +249,7 @@ func (p *conn) dropForMemory() {
 // idle reports whether the read buffer should be freed after the peer has been silent for since nanoseconds. A buffer that
 // is charged to the memory budget is freed sooner.
 func (p *conn) idle(since int64) bool {
-	return since >= int64(quiet) || p.inputMemory.Load() > 0 && (since >= int64(quiet/5) || p.watcher.memoryAwaited())
+	return since >= int64(quietPeriod) || p.inputMemory.Load() > 0 && (since >= int64(quietPeriod/5) || p.watcher.memoryAwaited())
 }
 
 // reclaim wakes the reading goroutine, so that it releases a buffer that a quiet connection does

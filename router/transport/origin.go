@@ -103,7 +103,7 @@ func (s *Server) refuseOrigin(w http.ResponseWriter, r *http.Request) {
 func (s *Server) originRefusal(r *http.Request) string {
 	s.Stats.RefusedOrigin.Add(1)
 	if from, ok := r.Context().Value(pendingConnKey{}).(*pendingConn); ok {
-		from.foreign.Store(true)
+		from.originRefused.Store(true)
 	}
 	text := r.Header.Get("Origin")
 	if o, ok := weborigin.Parse(text); ok && len(s.cfg.Origins) > 0 && isHostOf(o, r) {

@@ -18,10 +18,10 @@ func (p *conn) SendVia(via *backlog.Via, m *wamp.Message) error {
 	foreign := m.Dict.Raw != nil && m.Dict.Format != p.format ||
 		!m.Payload.Empty() && m.Payload.Format != p.format
 	if foreign {
-		return p.sendForeign(via, m)
+		return p.sendTranscoded(via, m)
 	}
-	if m.Type == wamp.Invocation && !p.signs.invoked.Load() {
-		p.signs.invoked.Store(true)
+	if m.Type == wamp.Invocation && !p.readEvidence.invoked.Load() {
+		p.readEvidence.invoked.Store(true)
 	}
 	if p.packing != nil {
 		return p.sendPacked(via, m, nil)
@@ -34,8 +34,8 @@ func (p *conn) SendVia(via *backlog.Via, m *wamp.Message) error {
 	return p.finish(via, frameData, start, head, err)
 }
 
-// sendForeign sends a message that has parts in another serialization. It transcodes them before out.mu is locked.
-func (p *conn) sendForeign(via *backlog.Via, m *wamp.Message) error {
+// sendTranscoded sends a message that has parts in another serialization. It transcodes them before out.mu is locked.
+func (p *conn) sendTranscoded(via *backlog.Via, m *wamp.Message) error {
 	own := *m
 	var err error
 	if own.Dict, err = m.Dict.InWithin(p.format, p.SendLimit()); err != nil {
@@ -129,8 +129,8 @@ func (p *conn) wakeAndUnlock(via *backlog.Via, n int) {
 		return
 	}
 	if via != nil && before != writerBusy {
-		again := p.out.promised
-		p.out.promised = true
+		again := p.out.flushScheduled
+		p.out.flushScheduled = true
 		p.out.mu.Unlock()
 		if !again {
 			via.Promise(p)
@@ -167,7 +167,7 @@ func (p *conn) ping(via *backlog.Via) {
 		p.out.mu.Unlock()
 		return
 	}
-	p.out.brief = p.out.writer == writerAbsent && !p.sock.Direct()
+	p.out.pingOnly = p.out.writer == writerAbsent && !p.sock.Direct()
 	p.sendControl(via, framePing, nil)
 }
 
@@ -201,13 +201,13 @@ const (
 func (in *inbound) mayPong(size int) bool {
 	now := monotonic()
 	paidUntil := now + int64(pongEvery)
-	if in.ponged != 0 {
-		paidUntil = max(in.ponged, now) + int64(pongEvery)
+	if in.pongsRefilledAt != 0 {
+		paidUntil = max(in.pongsRefilledAt, now) + int64(pongEvery)
 	}
 	if size > largestPong || time.Duration(paidUntil-now) > pongBurst*pongEvery {
 		return false
 	}
-	in.ponged = paidUntil
+	in.pongsRefilledAt = paidUntil
 	return true
 }
 

@@ -18,7 +18,7 @@ import (
 type poll struct {
 	id      string
 	batch   batching
-	far     net.Conn // the HTTP handlers' end of a net.Pipe; conn has the other end
+	httpEnd net.Conn // the HTTP handlers' end of a net.Pipe; conn has the other end
 	conn    *conn
 	idle    *time.Timer
 	timeout time.Duration
@@ -28,9 +28,9 @@ type poll struct {
 	mu       sync.Mutex
 	current  *polling      // the latest receive request, while it waits
 	reading  sync.Mutex    // held by the request that receives; guards unsent
-	taken    []byte        // frames read from httpEnd but not yet sent in a response; the last may be incomplete
+	unsent   []byte        // frames read from httpEnd but not yet sent in a response; the last may be incomplete
 	reserved int           // bytes charged to the memory budget for unsent; guarded by reading
-	idleEnds bool          // true once the session has ended, so the idle timer stays stopped
+	ended    bool          // true once the session has ended, so the idle timer stays stopped
 	fetched  chan struct{} // signals that unsent is empty; has capacity 1
 }
 
@@ -49,7 +49,7 @@ func (e *pollEnd) LocalAddr() net.Addr { return e.local }
 func (p *poll) startIdle() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.idleEnds && p.current == nil {
+	if !p.ended && p.current == nil {
 		p.idle.Reset(p.timeout)
 	}
 }
@@ -63,10 +63,10 @@ func (p *poll) expire() {
 // end stops the idle timer and closes the pipe. It is called when the session is over.
 func (p *poll) end() {
 	p.mu.Lock()
-	p.idleEnds = true
+	p.ended = true
 	p.idle.Stop()
 	p.mu.Unlock()
-	_ = p.far.Close()
+	_ = p.httpEnd.Close()
 }
 
 // awaitFetched waits until the client has fetched the last messages of an ended session, but at most for the idle timeout.
@@ -75,7 +75,7 @@ func (p *poll) awaitFetched(stop <-chan struct{}) {
 	defer timer.Stop()
 	for {
 		p.reading.Lock()
-		left := p.whole() > 0
+		left := p.completeBytes() > 0
 		p.reading.Unlock()
 		if !left {
 			return
@@ -99,9 +99,9 @@ func (p *poll) send(messages [][]byte) error {
 		if len(m) <= readBusy { // copy a small message behind its header, to save a write
 			head, m = append(head, m...), nil
 		}
-		_, err := p.far.Write(head)
+		_, err := p.httpEnd.Write(head)
 		if err == nil && len(m) > 0 {
-			_, err = p.far.Write(m)
+			_, err = p.httpEnd.Write(m)
 		}
 		if err != nil {
 			return ErrClosed
@@ -115,7 +115,7 @@ func (p *poll) send(messages [][]byte) error {
 func (p *poll) refuse(size int) {
 	p.sending.Lock()
 	defer p.sending.Unlock()
-	_, _ = p.far.Write(binary.BigEndian.AppendUint32(nil, uint32(size)))
+	_, _ = p.httpEnd.Write(binary.BigEndian.AppendUint32(nil, uint32(size)))
 }
 
 // receive waits for messages and calls answer with one message, or with all available ones in a
@@ -126,7 +126,7 @@ func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]by
 	p.mu.Lock()
 	if p.current != nil {
 		close(p.current.done)
-		_ = p.far.SetReadDeadline(time.Unix(1, 0))
+		_ = p.httpEnd.SetReadDeadline(time.Unix(1, 0))
 	}
 	p.current = me
 	p.idle.Stop()
@@ -147,24 +147,24 @@ func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]by
 		p.mu.Unlock()
 		return os.ErrDeadlineExceeded
 	default:
-		_ = p.far.SetReadDeadline(time.Now().Add(wait))
+		_ = p.httpEnd.SetReadDeadline(time.Now().Add(wait))
 	}
 	p.mu.Unlock()
 	stop := context.AfterFunc(ctx, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if p.current == me {
-			_ = p.far.SetReadDeadline(time.Unix(1, 0))
+			_ = p.httpEnd.SetReadDeadline(time.Unix(1, 0))
 		}
 	})
 	defer stop()
-	whole := p.whole()
+	whole := p.completeBytes()
 	for whole == 0 {
-		if cap(p.taken)-len(p.taken) < readIdle {
-			p.grow(max(4<<10, 2*cap(p.taken)))
+		if cap(p.unsent)-len(p.unsent) < readIdle {
+			p.grow(max(4<<10, 2*cap(p.unsent)))
 		}
-		n, err := p.far.Read(p.taken[len(p.taken):cap(p.taken)])
-		p.taken = p.taken[:len(p.taken)+n]
+		n, err := p.httpEnd.Read(p.unsent[len(p.unsent):cap(p.unsent)])
+		p.unsent = p.unsent[:len(p.unsent)+n]
 		switch {
 		case errors.Is(err, os.ErrDeadlineExceeded):
 			return os.ErrDeadlineExceeded
@@ -173,7 +173,7 @@ func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]by
 		case err != nil:
 			return err
 		}
-		whole = p.whole()
+		whole = p.completeBytes()
 	}
 	return p.answer(whole, answer)
 }
@@ -181,7 +181,7 @@ func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]by
 // answer builds a response body from the complete frames in unsent[:whole], and passes it to the callback answer. Without
 // batching it uses only the first frame.
 func (p *poll) answer(whole int, answer func([]byte) error) error {
-	frames := p.taken[:whole]
+	frames := p.unsent[:whole]
 	var body []byte
 	switch p.batch {
 	case unbatched:
@@ -197,8 +197,8 @@ func (p *poll) answer(whole int, answer func([]byte) error) error {
 		}
 	}
 	err := answer(body)
-	p.taken = p.taken[:copy(p.taken, p.taken[whole:])]
-	if len(p.taken) == 0 {
+	p.unsent = p.unsent[:copy(p.unsent, p.unsent[whole:])]
+	if len(p.unsent) == 0 {
 		p.drop()
 		select {
 		case p.fetched <- struct{}{}:
@@ -214,9 +214,9 @@ func (p *poll) answer(whole int, answer func([]byte) error) error {
 // grow enlarges the buffer p.unsent. It does not wait for memory, because the same bytes were already charged while they
 // were in the connection's outbound queue. Called with reading held.
 func (p *poll) grow(size int) {
-	grown := make([]byte, len(p.taken), size)
-	copy(grown, p.taken)
-	p.taken = grown
+	grown := make([]byte, len(p.unsent), size)
+	copy(grown, p.unsent)
+	p.unsent = grown
 	if size > readBusy {
 		p.conn.cfg.Memory.Force(size - p.reserved)
 		p.reserved = size
@@ -226,7 +226,7 @@ func (p *poll) grow(size int) {
 // drop frees the buffer p.unsent. Called with reading held.
 func (p *poll) drop() {
 	p.conn.cfg.Memory.Give(p.reserved)
-	p.taken, p.reserved = nil, 0
+	p.unsent, p.reserved = nil, 0
 }
 
 // frameAt returns the length of the frame at the start of b, with its header, and whether b holds
@@ -240,9 +240,9 @@ func frameAt(b []byte) (ok bool, n int) {
 }
 
 // completeBytes returns how many bytes at the start of p.unsent are complete frames.
-func (p *poll) whole() (n int) {
+func (p *poll) completeBytes() (n int) {
 	for {
-		ok, size := frameAt(p.taken[n:])
+		ok, size := frameAt(p.unsent[n:])
 		if !ok {
 			return n
 		}

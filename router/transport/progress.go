@@ -43,7 +43,7 @@ func (c *Config) readDeadline(before, now, bytes int64) int64 {
 
 // readEvidence holds the observations from which the watcher estimates how far the peer has read. The connection's
 // goroutines record them.
-type outputSigns struct {
+type readEvidence struct {
 	written  atomic.Uint32 // total bytes that the socket has accepted; wraps around
 	sampled  uint32        // the value of written at the last check; belongs to the watcher
 	invoked  atomic.Bool   // an INVOCATION was queued that may be unread
@@ -78,16 +78,16 @@ type progress struct {
 // countWritten records that the socket has accepted n bytes.
 func (p *conn) countWritten(n int) {
 	p.stats.BytesOut.Add(uint64(n))
-	p.signs.written.Add(uint32(n))
+	p.readEvidence.written.Add(uint32(n))
 }
 
 // trackProgress updates the estimate of how far the peer has read. The watcher calls it at each periodic check.
 func (p *conn) trackProgress(now int64) {
-	s := &p.signs
+	s := &p.readEvidence
 	total := s.written.Load()
 	written := int64(total - s.sampled)
 	s.sampled = total
-	blocked := p.takeSince.Load() != 0
+	blocked := p.writeSince.Load() != 0
 	first := s.progress == nil
 	if first && !blocked && p.cfg.timeToRead(written) < int64(p.watcher.interval) {
 		if s.invoked.Load() {
@@ -152,8 +152,8 @@ func (g *progress) confirm(cfg *Config, now int64) {
 
 // stalled reports whether the peer has stopped reading.
 func (p *conn) stalled(now int64) bool {
-	since := p.takeSince.Load()
-	g := p.signs.progress
+	since := p.writeSince.Load()
+	g := p.readEvidence.progress
 	if since == 0 || g == nil || now-max(since, g.acceptedAt) <= int64(p.cfg.WriteTimeout) {
 		return false
 	}
@@ -164,13 +164,13 @@ func (p *conn) stalled(now int64) bool {
 
 // pingsMayBeUnread reports whether the pings to a silent peer may still wait behind other output.
 func (p *conn) pingsMayBeUnread(now int64) bool {
-	g := p.signs.progress
+	g := p.readEvidence.progress
 	return g != nil && now <= p.limitForCallee(g.pingBy)+int64(p.cfg.WriteTimeout)
 }
 
 func (p *conn) limitForCallee(deadline int64) int64 {
-	if p.signs.invoked.Load() {
-		return min(deadline, p.signs.progress.calleeBy)
+	if p.readEvidence.invoked.Load() {
+		return min(deadline, p.readEvidence.progress.calleeBy)
 	}
 	return deadline
 }
@@ -178,7 +178,7 @@ func (p *conn) limitForCallee(deadline int64) int64 {
 // markedPingDue reports whether the peer should now get a ping that measures how far it has read. If so, it records the ping
 // as sent.
 func (p *conn) markedPingDue(now int64) bool {
-	g := p.signs.progress
+	g := p.readEvidence.progress
 	if g == nil || g.pingOpen || p.cfg.KeepAlive <= 0 || p.noPings.Load() || now-g.pingedAt < int64(p.cfg.KeepAlive) {
 		return false
 	}
@@ -205,20 +205,20 @@ func (p *conn) sendPing(payload string) {
 func (p *conn) notePong(payload []byte) {
 	switch string(payload) {
 	case markedPing:
-		p.signs.answered.Store(true)
+		p.readEvidence.answered.Store(true)
 	case roundTripPing:
-		p.signs.roundTrips.Add(-1)
+		p.readEvidence.roundTrips.Add(-1)
 	}
 }
 
 // Drains waits up to the given time for room in the outbound queue. It reports whether there is room, or the peer has
 // meanwhile read SoftLimit/2 bytes, which would make room in a queue that is just full.
 func (p *conn) Drains(ctx context.Context, within time.Duration) bool {
-	before := p.signs.written.Load()
+	before := p.readEvidence.written.Load()
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	if err := p.WaitRoom(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		return !errors.Is(err, ErrClosed)
 	}
-	return int(p.signs.written.Load()-before) >= p.cfg.SoftLimit/2
+	return int(p.readEvidence.written.Load()-before) >= p.cfg.SoftLimit/2
 }

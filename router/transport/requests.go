@@ -64,7 +64,7 @@ func allowOrigin(h http.Header, r *http.Request) {
 // ReadBody reads the request's body, up to Config.MaxMessage, and clears the write deadline of the response. The body is
 // valid until release is called.
 func (r *Request) ReadBody(w http.ResponseWriter) (body []byte, release func(), failed *BodyError) {
-	b, failed := r.server.readBody(w, r.Request, &r.server.cfg.usual)
+	b, failed := r.server.readBody(w, r.Request, &r.server.cfg.sessionLimit)
 	if failed != nil {
 		return nil, nil, failed
 	}
@@ -91,11 +91,11 @@ const handshakeCheck = 5 * time.Millisecond
 // AwaitHandshakes waits until no connection is in its handshake or has yet to send its first HTTP
 // request, or until ctx ends.
 func (s *Server) AwaitHandshakes(ctx context.Context) {
-	look := time.NewTicker(handshakeCheck)
-	defer look.Stop()
+	ticker := time.NewTicker(handshakeCheck)
+	defer ticker.Stop()
 	for s.inHandshake() {
 		select {
-		case <-look.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}

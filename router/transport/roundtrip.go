@@ -5,11 +5,11 @@ const roundTripPing = "trip"
 
 // BeginRoundTrip implements contract.RoundTripper.
 func (c livenessConn) BeginRoundTrip() {
-	c.p.signs.roundTrips.Add(1)
+	c.p.readEvidence.roundTrips.Add(1)
 	if c.CanPing() {
 		c.p.sendPing(roundTripPing)
 	}
 }
 
 // RoundTripsEnded implements contract.RoundTripper.
-func (c livenessConn) RoundTripsEnded() bool { return c.p.signs.roundTrips.Load() <= 0 }
+func (c livenessConn) RoundTripsEnded() bool { return c.p.readEvidence.roundTrips.Load() <= 0 }

@@ -123,8 +123,8 @@ func (s *Server) isClosed() bool {
 	return s.closed
 }
 
-// secure performs the TLS handshake. It does nothing if the connection needs no TLS or has already completed the handshake.
-func (s *Server) secure(a *pendingConn) error {
+// handshakeTLS performs the TLS handshake. It does nothing if the connection needs no TLS or has already completed the handshake.
+func (s *Server) handshakeTLS(a *pendingConn) error {
 	if s.tls == nil || a.local || a.tls != nil {
 		return nil
 	}
@@ -137,7 +137,7 @@ func (s *Server) secure(a *pendingConn) error {
 	var clear tls.RecordHeaderError
 	switch {
 	case errors.As(err, &clear) && clear.Conn != nil && isMethodStart(clear.RecordHeader[0]):
-		_, _ = io.WriteString(clear.Conn, speaksTLS)
+		_, _ = io.WriteString(clear.Conn, tlsRequiredResponse)
 		return errors.New("a request in the clear on a port that speaks TLS")
 	case err != nil:
 		return fmt.Errorf("TLS handshake: %w", err)
@@ -161,7 +161,7 @@ func (s *Server) handshake(a *pendingConn) error {
 			return err
 		}
 	}
-	if err := s.secure(a); err != nil {
+	if err := s.handshakeTLS(a); err != nil {
 		return err
 	}
 	nc := a.stream()

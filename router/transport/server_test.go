@@ -142,7 +142,7 @@ func TestBufferGrowsWithWhatArrives(t *testing.T) {
 		t.Error("the first bytes changed")
 	}
 	in.r = in.w
-	in.adapt(quiet)
+	in.adapt(quietPeriod)
 	if size := in.sizeFor(0); size != readIdle {
 		t.Errorf("a quiet connection holds %d bytes", size)
 	}

@@ -62,9 +62,9 @@ func (p *conn) beginningOfFrame() (payload []byte, deflated bool) {
 
 // setSizes computes handshakeLimit and sessionLimit from HandshakeSize and MaxMessage.
 func (c *Config) setSizes() {
-	c.usual = sizeLimit{c.MaxMessage, "limits.messageSize"}
-	c.early = c.usual
+	c.sessionLimit = sizeLimit{c.MaxMessage, "limits.messageSize"}
+	c.handshakeLimit = c.sessionLimit
 	if c.HandshakeSize > 0 && c.HandshakeSize < c.MaxMessage {
-		c.early = sizeLimit{c.HandshakeSize, "limits.handshakeSize until a session is open"}
+		c.handshakeLimit = sizeLimit{c.HandshakeSize, "limits.handshakeSize until a session is open"}
 	}
 }

@@ -26,7 +26,7 @@ type soloReader struct {
 
 // chooseReader decides whether the next read uses the event loop or Go's poller. messages is the number of messages since
 // the previous read.
-func (l *looped) chooseReader(messages int) {
+func (l *loopReader) chooseReader(messages int) {
 	if messages == 0 {
 		return
 	}
@@ -46,7 +46,7 @@ func (l *looped) chooseReader(messages int) {
 	}
 }
 
-func (l *looped) beginSolo() {
+func (l *loopReader) beginSolo() {
 	l.streak = 0
 	if l.server.nearDescriptorLimit() || !l.stream.raw.BeginSolo(l.large) { // BeginSolo needs a second file descriptor
 		return
@@ -61,7 +61,7 @@ func (l *looped) beginSolo() {
 
 // readSolo reads into b, and waits for input in Go's poller. It returns 0 and no error if the connection has returned to the
 // event loop.
-func (l *looped) readSolo(b []byte) (int, error) {
+func (l *loopReader) readSolo(b []byte) (int, error) {
 	l.via.BeforeWait()
 	l.largeBuffer.Store(true) // makes the watcher interrupt this read once the connection is idle
 	r := l.solo
@@ -74,7 +74,7 @@ func (l *looped) readSolo(b []byte) (int, error) {
 	return r.n, r.err
 }
 
-func (l *looped) endSolo() {
+func (l *loopReader) endSolo() {
 	l.streak = 0
 	if l.solo != nil {
 		l.solo = nil

@@ -32,7 +32,7 @@ const (
 )
 
 // loopReader holds the additional state of a connection that an event loop reads. It implements eventloop.Reader.
-type looped struct {
+type loopReader struct {
 	*conn
 	server *Server
 	stream loopStream
@@ -87,7 +87,7 @@ func (p *conn) read(b []byte, total int) (int, error) {
 }
 
 // Step implements eventloop.Reader.
-func (l *looped) Step() eventloop.Next {
+func (l *loopReader) Step() eventloop.Next {
 	l.readSince.Store(0)
 	l.next, l.in.frames = eventloop.Never, 0
 	l.resume()
@@ -115,7 +115,7 @@ func (s *Server) adopt(c *connParams) {
 	} else {
 		c.nc = raw
 	}
-	c.loop = &looped{server: s, stream: loopStream{Conn: c.nc, raw: raw}}
+	c.loop = &loopReader{server: s, stream: loopStream{Conn: c.nc, raw: raw}}
 }
 
 // startLoop starts the event loop, if it is enabled and the operating system supports it.

@@ -13,7 +13,7 @@ import (
 // may connect. A socket that a killed router left behind is replaced. A file that is in use or not
 // a socket is left alone. Closing the listener removes the file, unless it has been replaced.
 func ListenUnix(path string, mode os.FileMode) (net.Listener, error) {
-	if err := stale(path); err != nil {
+	if err := checkReplaceable(path); err != nil {
 		return nil, err
 	}
 	// Create the socket under a temporary name, and set its mode before renaming it, so that no unauthorized client can
@@ -44,7 +44,7 @@ func ListenUnix(path string, mode os.FileMode) (net.Listener, error) {
 }
 
 // checkReplaceable returns nil if path does not exist or is a socket on which no process listens, and otherwise an error.
-func stale(path string) error {
+func checkReplaceable(path string) error {
 	file, err := os.Lstat(path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):

@@ -71,8 +71,8 @@ func (p *conn) nextPieces(dst []backlog.Piece) (pieces []backlog.Piece, ended bo
 			p.out.mu.Unlock()
 			return nil, true
 		}
-		if p.out.brief {
-			p.out.brief, p.out.writer = false, writerAbsent
+		if p.out.pingOnly {
+			p.out.pingOnly, p.out.writer = false, writerAbsent
 			p.out.mu.Unlock()
 			return nil, false
 		}
@@ -125,9 +125,9 @@ func (p *conn) stopIdleWriter() {
 func (p *conn) writeAll(b []byte) error {
 	for len(b) > 0 {
 		chunk := b[:min(len(b), writeChunk)]
-		p.takeSince.Store(p.watcher.now())
+		p.writeSince.Store(p.watcher.now())
 		n, err := p.sock.Write(chunk)
-		p.takeSince.Store(0)
+		p.writeSince.Store(0)
 		p.countWritten(n)
 		queued := p.out.queued.Add(int64(-len(chunk)))
 		if err != nil {

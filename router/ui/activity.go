@@ -15,9 +15,9 @@ const (
 	// turnsEvery is the polling interval while a page shows a round-robin rotation. fastRotationEvery replaces it if a
 	// rotation makes more than fastRotationRate turns a second, because single turns are then too fast to see. Both are
 	// multiplied by a quarter of the number of routers, rounded up.
-	turnsEvery = 100 * time.Millisecond
-	blurEvery  = 200 * time.Millisecond
-	blur       = 20
+	turnsEvery        = 100 * time.Millisecond
+	fastRotationEvery = 200 * time.Millisecond
+	fastRotationRate  = 20
 	// countersEvery is the polling interval of the call counters while no page shows a round-robin rotation.
 	countersEvery = time.Second
 	linksEvery    = 2 * time.Second
@@ -59,14 +59,14 @@ func (m *meter) add(now time.Time, count view.Tally) {
 // poll periodically reads the router's counters, rotations, links, problems and incident history, as long as any browser
 // page is visible.
 func (p *peer) poll(ctx context.Context) {
-	var linked time.Time
+	var linksReadAt time.Time
 	for {
-		pause, registrations := p.hub.wanted(p)
+		pause, registrations := p.hub.nextPoll(p)
 		if pause > 0 {
 			p.readServed(ctx)
-			p.askActivity(ctx, registrations)
-			if time.Since(linked) >= linksEvery {
-				linked = time.Now()
+			p.readActivity(ctx, registrations)
+			if time.Since(linksReadAt) >= linksEvery {
+				linksReadAt = time.Now()
 				p.readLinks(ctx)
 				p.readProblems(ctx)
 				p.readEnded(ctx)
@@ -78,7 +78,7 @@ func (p *peer) poll(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-p.hurry:
+		case <-p.pollWake:
 		case <-time.After(pause):
 		}
 	}
@@ -86,7 +86,7 @@ func (p *peer) poll(ctx context.Context) {
 
 // nextPoll returns the pause between polls of p, and the registrations whose rotations are visible on a page. The pause is
 // zero if p should not be polled, because no page is visible or p is not connected.
-func (h *hub) wanted(p *peer) (pause time.Duration, registrations []uint64) {
+func (h *hub) nextPoll(p *peer) (pause time.Duration, registrations []uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !p.connected {
@@ -103,8 +103,10 @@ func (h *hub) wanted(p *peer) (pause time.Duration, registrations []uint64) {
 	}
 	if len(registrations) > 0 {
 		pause = turnsEvery
-		if slices.ContainsFunc(registrations, func(id uint64) bool { return h.rotations[id] != nil && h.rotations[id].turns.rates.Calls > blur }) {
-			pause = blurEvery
+		if slices.ContainsFunc(registrations, func(id uint64) bool {
+			return h.rotations[id] != nil && h.rotations[id].turns.rates.Calls > fastRotationRate
+		}) {
+			pause = fastRotationEvery
 			if len(registrations) > 1 {
 				pause *= 2 // the browser redraws every rotation on each update
 			}
@@ -116,7 +118,7 @@ func (h *hub) wanted(p *peer) (pause time.Duration, registrations []uint64) {
 	return pause, registrations[:min(len(registrations), v1alpha1.MaxRouterActivity)]
 }
 
-func (p *peer) askActivity(ctx context.Context, registrations []uint64) {
+func (p *peer) readActivity(ctx context.Context, registrations []uint64) {
 	path := "/v1/activity"
 	if len(registrations) > 0 {
 		ids := make([]string, len(registrations))
@@ -125,7 +127,7 @@ func (p *peer) askActivity(ctx context.Context, registrations []uint64) {
 		}
 		path += "?registrations=" + strings.Join(ids, ",")
 	}
-	got, err := ask[v1alpha1.RouterActivity](ctx, p, path)
+	got, err := fetch[v1alpha1.RouterActivity](ctx, p, path)
 	h, now := p.hub, time.Now()
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -154,7 +156,7 @@ func (p *peer) askActivity(ctx context.Context, registrations []uint64) {
 }
 
 func (p *peer) readLinks(ctx context.Context) {
-	got, err := ask[v1alpha1.RouterLinks](ctx, p, "/v1/links")
+	got, err := fetch[v1alpha1.RouterLinks](ctx, p, "/v1/links")
 	p.hub.mu.Lock()
 	defer p.hub.mu.Unlock()
 	if err != nil || ctx.Err() != nil {
@@ -164,6 +166,6 @@ func (p *peer) readLinks(ctx context.Context) {
 		return a.Member == b.Member && a.Up == b.Up && a.Via == b.Via
 	})
 	if p.links = got.Links; !same {
-		p.hub.each(func(page *page) { page.cluster = true })
+		p.hub.notifyPages(func(page *page) { page.cluster = true })
 	}
 }

@@ -19,7 +19,7 @@ func TestPageAgreesWithTheView(t *testing.T) {
 		h.served.services = map[string]*v1alpha1.WampService{c.Service.ID(): c.Service}
 		for _, name := range slices.Sorted(maps.Keys(c.States)) {
 			h.peers[name] = &peer{Router: Router{Name: name}, hub: h, full: true}
-			h.peers[name].take(t.Context(), &view.State{RouterState: *c.States[name]})
+			h.peers[name].applyLine(t.Context(), &view.State{RouterState: *c.States[name]})
 		}
 		row := h.services(c.Service.ID())[0]
 		var roles []string
@@ -71,22 +71,22 @@ func TestProcedureIsScaledToZero(t *testing.T) {
 
 func TestBacklogOfAJobIsANotice(t *testing.T) {
 	h := newHub(nowhere{})
-	reading := view.Reading{Subject: view.Subject{Realm: "shop", Service: "mail"}, Topic: "com.placed", Backlog: 30}
-	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Readings: []view.Reading{reading}}}
+	reading := view.JobProgress{Subject: view.Subject{Realm: "shop", Service: "mail"}, Topic: "com.placed", Backlog: 30}
+	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Jobs: []view.JobProgress{reading}}}
 	h.mergeProblems()
 	const want = "The job has yet to handle 30 events of com.placed."
-	if got := h.notices(); len(got) != 1 || got[0].Text != want || got[0].Severity != noticed {
+	if got := h.notices(); len(got) != 1 || got[0].Text != want || got[0].Severity != informational {
 		t.Errorf("the notices are %+v", got)
 	}
 }
 
 func TestBreaksOfALinkAreANotice(t *testing.T) {
 	h := newHub(nowhere{})
-	trouble := view.LinkTrouble{Routers: view.LinkEnds("b", "a"), Breaks: linkhealth.Breaks{Count: 6, Last: time.Now()}}
-	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Links: []view.LinkTrouble{trouble}}}
+	trouble := view.UnhealthyLink{Routers: view.LinkEnds("b", "a"), Breaks: linkhealth.Breaks{Count: 6, Last: time.Now()}}
+	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Links: []view.UnhealthyLink{trouble}}}
 	h.mergeProblems()
 	const want = "The link between a and b broke 6 times"
-	if got := h.notices(); len(got) != 1 || got[0].Title != want || got[0].Severity != noticed {
+	if got := h.notices(); len(got) != 1 || got[0].Title != want || got[0].Severity != informational {
 		t.Errorf("the notices are %+v", got)
 	}
 }

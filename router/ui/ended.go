@@ -23,7 +23,7 @@ type groupView struct {
 
 // readEnded fetches the router's failed calls, from which the page's notices are derived. Routers before 0.6.0 report none.
 func (p *peer) readEnded(ctx context.Context) {
-	got, err := ask[view.EndedCalls](ctx, p, "/v1/ended")
+	got, err := fetch[view.EndedCalls](ctx, p, "/v1/ended")
 	h := p.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -31,7 +31,7 @@ func (p *peer) readEnded(ctx context.Context) {
 		return
 	}
 	p.ended = got
-	h.each(func(page *page) { page.cluster = true })
+	h.notifyPages(func(page *page) { page.cluster = true })
 }
 
 // notices returns the page's informational entries, which need no action. Examples are procedures without a callee,
@@ -49,16 +49,16 @@ func (h *hub) notices() []problemView {
 	ofRetained := view.RetainedNotices(h.reported.RetainedLosses)
 	for _, notice := range slices.Concat(
 		view.VacancyNotices(h.reported.Vacancies),
-		ofLinks, ofPlaces, view.OverloadNotices(h.reported.Overloads), view.ReadingNotices(h.reported.Readings, time.Now()), ofRetained,
+		ofLinks, ofPlaces, view.OverloadNotices(h.reported.Overloads), view.JobProgressNotices(h.reported.Jobs, time.Now()), ofRetained,
 	) {
-		card := shown(&notice)
-		card.Severity = noticed
+		card := newProblemView(&notice)
+		card.Severity = informational
 		out = append(out, card)
 	}
 	for _, notice := range view.Notices(view.MergeEndedCalls(answers), time.Now()) {
 		out = append(out, problemView{
 			Problem:  Problem{Title: notice.Title(), Text: notice.Text},
-			Severity: noticed, Calls: notice.Reason != view.Reason(view.CauseLoginFailed),
+			Severity: informational, Calls: notice.Reason != view.Reason(view.CauseLoginFailed),
 		})
 	}
 	return out
@@ -67,13 +67,13 @@ func (h *hub) notices() []problemView {
 // calls handles GET /calls. It responds with the latest groups of failed calls or, with slow=true, of slow calls.
 func (s *Server) calls(w http.ResponseWriter, r *http.Request) {
 	all := func(*peer) bool { return true }
-	answers := askAll[view.EndedCalls](r.Context(), s.hub, "/v1/ended", all)
+	answers := fetchAll[view.EndedCalls](r.Context(), s.hub, "/v1/ended", all)
 	slow := r.URL.Query().Get("slow") == "true"
 	groups := slices.DeleteFunc(view.MergeEndedCalls(answers).Groups, func(g view.CallGroup) bool { return !g.Cause.IsListed(!slow, slow) })
 	total := len(groups)
 	groups = groups[:min(total, shownGroups)]
 	if total > 0 {
-		view.NameCallees(groups, askAll[view.Deliveries](r.Context(), s.hub, "/v1/deliveries?"+view.DeliveriesQuery(groups).Encode(), all))
+		view.NameCallees(groups, fetchAll[view.Deliveries](r.Context(), s.hub, "/v1/deliveries?"+view.DeliveriesQuery(groups).Encode(), all))
 	}
 	shown := make([]groupView, len(groups))
 	for i := range groups {

@@ -18,14 +18,14 @@ import (
 const (
 	// figuresEvery is the polling interval of the call statistics of the visible declared procedures. figuresWindow is the
 	// period over which those statistics are computed.
-	figuresEvery = 2 * time.Second
-	figuresOver  = 10 * time.Second
+	figuresEvery  = 2 * time.Second
+	figuresWindow = 10 * time.Second
 	// minRateSpan is the shortest period over which a rate is computed.
-	figuresFrom = time.Second
+	minRateSpan = time.Second
 )
 
 // sample holds one router's cumulative call counters for one procedure at one time.
-type reading struct {
+type sample struct {
 	view.Tally
 	times    v1alpha1.RouterTimes
 	callees  []v1alpha1.RouterCalleeFigures
@@ -34,7 +34,7 @@ type reading struct {
 }
 
 // sampleWindow holds the recent samples of one procedure's counters at one router.
-type readingWindow = view.Window[*reading]
+type sampleWindow = view.Window[*sample]
 
 // callFigures are the call statistics of a procedure or callee over the last few seconds.
 type callFigures struct {
@@ -88,14 +88,14 @@ type calleeFigures struct {
 func (p *peer) followFigures(ctx context.Context) {
 	for {
 		pause := figuresEvery
-		procedures, single := p.hub.counted(p)
-		if p.readFigures(ctx, procedures, false) != nil || p.readFigures(ctx, single, true) != nil {
+		procedures, detailed := p.hub.wantedFigures(p)
+		if p.readFigures(ctx, procedures, false) != nil || p.readFigures(ctx, detailed, true) != nil {
 			pause = time.Minute // the router's version lacks GET /v1/figures
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-p.recount:
+		case <-p.figuresWake:
 		case <-time.After(pause):
 		}
 	}
@@ -103,7 +103,7 @@ func (p *peer) followFigures(ctx context.Context) {
 
 // wantedFigures returns the registration ids for which visible pages need call statistics from p. The ids in detailed also
 // need per-callee statistics, and are left out of procedures.
-func (h *hub) counted(p *peer) (procedures, single []string) {
+func (h *hub) wantedFigures(p *peer) (procedures, detailed []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !p.connected {
@@ -114,20 +114,20 @@ func (h *hub) counted(p *peer) (procedures, single []string) {
 			continue
 		}
 		if page.Callees {
-			single = appendIDs(single, page.Procedures)
+			detailed = appendIDs(detailed, page.Procedures)
 		} else {
 			procedures = appendIDs(procedures, page.Procedures)
 		}
 		procedures = appendIDs(procedures, h.ranked(&page.screen))
 	}
-	slices.Sort(single)
-	single = slices.Compact(single)
+	slices.Sort(detailed)
+	detailed = slices.Compact(detailed)
 	slices.Sort(procedures)
 	procedures = slices.DeleteFunc(slices.Compact(procedures), func(id string) bool {
-		_, found := slices.BinarySearch(single, id)
+		_, found := slices.BinarySearch(detailed, id)
 		return found
 	})
-	return procedures, single
+	return procedures, detailed
 }
 
 // appendIDs appends the registration id of each key to ids, in decimal, for a query to a router.
@@ -177,20 +177,20 @@ func (h *hub) rankedFigures(s *screen) []procedureFigures {
 // readFigures fetches and stores the call statistics of registrations, in batches. It returns an error only if the router
 // responds with an HTTP error status.
 func (p *peer) readFigures(ctx context.Context, registrations []string, callees bool) error {
-	for some := range slices.Chunk(registrations, v1alpha1.MaxRouterActivity) {
-		if err := p.readSomeFigures(ctx, some, callees); err != nil {
+	for batch := range slices.Chunk(registrations, v1alpha1.MaxRouterActivity) {
+		if err := p.readFiguresBatch(ctx, batch, callees); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *peer) readSomeFigures(ctx context.Context, registrations []string, callees bool) error {
+func (p *peer) readFiguresBatch(ctx context.Context, registrations []string, callees bool) error {
 	path := "/v1/figures?registrations=" + strings.Join(registrations, ",")
 	if callees {
 		path += "&callees=true"
 	}
-	got, err := ask[v1alpha1.RouterFigures](ctx, p, path)
+	got, err := fetch[v1alpha1.RouterFigures](ctx, p, path)
 	var refused *view.StatusError
 	if errors.As(err, &refused) {
 		return err
@@ -198,7 +198,7 @@ func (p *peer) readSomeFigures(ctx context.Context, registrations []string, call
 	p.hub.mu.Lock()
 	defer p.hub.mu.Unlock()
 	if err == nil && ctx.Err() == nil && p.connected {
-		p.takeFigures(time.Now(), got.Procedures, callees)
+		p.addSamples(time.Now(), got.Procedures, callees)
 		for _, page := range p.hub.pages {
 			page.figures = true
 		}
@@ -207,28 +207,28 @@ func (p *peer) readSomeFigures(ctx context.Context, registrations []string, call
 }
 
 // addSamples appends the counters that the router has reported to each procedure's window of samples.
-func (p *peer) takeFigures(now time.Time, all []v1alpha1.RouterProcedureFigures, callees bool) {
+func (p *peer) addSamples(now time.Time, all []v1alpha1.RouterProcedureFigures, callees bool) {
 	if p.figures == nil {
-		p.figures = map[Key]readingWindow{}
+		p.figures = map[Key]sampleWindow{}
 	}
 	// Drop the procedures without a recent sample, which no page shows any more.
-	maps.DeleteFunc(p.figures, func(_ Key, r readingWindow) bool { return now.Sub(r[len(r)-1].At) > figuresOver })
+	maps.DeleteFunc(p.figures, func(_ Key, r sampleWindow) bool { return now.Sub(r[len(r)-1].At) > figuresWindow })
 	for _, f := range all {
-		one := &reading{Tally: view.TallyOf(f.Outcomes), times: f.Times, callees: f.Sessions, entries: f.Traffic, detailed: callees}
+		one := &sample{Tally: view.TallyOf(f.Outcomes), times: f.Times, callees: f.Sessions, entries: f.Traffic, detailed: callees}
 		key := Key{Realm: f.Realm, Match: f.Match, URI: f.URI}
 		earlier := p.figures[key]
 		if len(earlier) > 0 && earlier.Last().Calls > one.Calls {
 			earlier = nil // the router's counter was reset
 		}
-		p.figures[key] = earlier.Add(now, one, figuresOver)
+		p.figures[key] = earlier.Add(now, one, figuresWindow)
 	}
 }
 
 // figures returns the call statistics of the given procedures, summed over the connected routers. Procedures without data
 // are left out.
-func (h *hub) figures(of []Key, callees bool) []procedureFigures {
+func (h *hub) figures(keys []Key, callees bool) []procedureFigures {
 	out := []procedureFigures{}
-	for _, key := range of {
+	for _, key := range keys {
 		sum := procedureFigures{Key: key, LoadUnknown: h.serviceOf(key) != ""}
 		for _, p := range h.peers {
 			if !p.connected {
@@ -240,7 +240,7 @@ func (h *hub) figures(of []Key, callees bool) []procedureFigures {
 				sum.Waiting += own.waiting
 			}
 			r := p.figures[key]
-			seconds := r.Seconds(figuresFrom)
+			seconds := r.Seconds(minRateSpan)
 			if seconds == 0 {
 				continue
 			}
@@ -262,9 +262,9 @@ func (h *hub) figures(of []Key, callees bool) []procedureFigures {
 
 // byCallee returns the call statistics of each callee, computed from the first sample in r with per-callee counters to the
 // last sample.
-func byCallee(r readingWindow) []calleeFigures {
-	r = r.From(func(one *reading) bool { return one.detailed })
-	seconds := r.Seconds(figuresFrom)
+func byCallee(r sampleWindow) []calleeFigures {
+	r = r.From(func(one *sample) bool { return one.detailed })
+	seconds := r.Seconds(minRateSpan)
 	if seconds == 0 {
 		return nil
 	}

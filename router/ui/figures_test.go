@@ -28,8 +28,8 @@ func TestFiguresOfTheLastSeconds(t *testing.T) {
 	began := time.Now()
 	for i := range 20 {
 		at := began.Add(time.Duration(i) * figuresEvery)
-		a.takeFigures(at, counts(5000+uint64(i)*20, 70+uint64(i)*2), false) // 10 calls and one error a second
-		b.takeFigures(at, counts(uint64(i)*2, 0), false)
+		a.addSamples(at, counts(5000+uint64(i)*20, 70+uint64(i)*2), false) // 10 calls and one error a second
+		b.addSamples(at, counts(uint64(i)*2, 0), false)
 	}
 	all := h.figures([]Key{orders, {Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.unknown"}}, false)
 	if len(all) != 1 {
@@ -39,24 +39,24 @@ func TestFiguresOfTheLastSeconds(t *testing.T) {
 	if f.Calls != 11 || f.Errors != 1 || f.Running != 3 || f.Waiting != 2 || f.P99 == nil || *f.P99 < 900 || *f.P99 > 1000 {
 		t.Errorf("%+v", f)
 	}
-	if kept := len(a.figures[orders]); kept > int(figuresOver/figuresEvery)+1 {
+	if kept := len(a.figures[orders]); kept > int(figuresWindow/figuresEvery)+1 {
 		t.Errorf("%d readings are kept", kept)
 	}
 
 	// The count of a began anew, and b is lost.
 	b.connected = false
 	at := began.Add(20 * figuresEvery)
-	a.takeFigures(at, counts(4, 0), false)
+	a.addSamples(at, counts(4, 0), false)
 	if f := h.figures([]Key{orders}, false)[0]; f.Known {
 		t.Errorf("after a restart: %+v", f)
 	}
-	a.takeFigures(at.Add(figuresEvery), counts(8, 2), false)
+	a.addSamples(at.Add(figuresEvery), counts(8, 2), false)
 	if f := h.figures([]Key{orders}, false)[0]; f.Calls != 2 || f.Errors != 1 {
 		t.Errorf("after the second reading: %+v", f)
 	}
 
 	// What is on no screen is forgotten.
-	a.takeFigures(at.Add(figuresEvery+2*figuresOver), nil, false)
+	a.addSamples(at.Add(figuresEvery+2*figuresWindow), nil, false)
 	if len(a.figures) != 0 {
 		t.Errorf("%+v", a.figures)
 	}
@@ -70,12 +70,12 @@ func TestFiguresOfCallees(t *testing.T) {
 	p := &peer{connected: true}
 	h := &hub{peers: map[string]*peer{"a": p}}
 	began := time.Now()
-	p.takeFigures(began, counts(900, 0), false) // for the list
-	p.takeFigures(began.Add(2*time.Second), counts(1000, 0, callee(1, 1000, 10, 0)), true)
+	p.addSamples(began, counts(900, 0), false) // for the list
+	p.addSamples(began.Add(2*time.Second), counts(1000, 0, callee(1, 1000, 10, 0)), true)
 	if f := h.figures([]Key{orders}, true)[0]; len(f.Callees) != 0 || f.Calls != 50 {
 		t.Errorf("with one reading of the callees: %+v", f)
 	}
-	p.takeFigures(began.Add(4*time.Second), counts(1100, 5, callee(1, 1080, 11, 1), callee(2, 20, 4, 0)), true)
+	p.addSamples(began.Add(4*time.Second), counts(1100, 5, callee(1, 1080, 11, 1), callee(2, 20, 4, 0)), true)
 	f := h.figures([]Key{orders}, true)[0]
 	if len(f.Callees) != 2 {
 		t.Fatalf("%+v", f)
@@ -93,7 +93,7 @@ func TestOnlyTheScreenIsCounted(t *testing.T) {
 		"one":    {screen: screen{Procedures: []Key{orders}, Callees: true}},
 		"hidden": {screen: screen{Hidden: true, Procedures: []Key{{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.other"}}}},
 	}}
-	list, single := h.counted(&peer{connected: true})
+	list, single := h.wantedFigures(&peer{connected: true})
 	if len(list) != 1 || len(single) != 1 || list[0] == single[0] {
 		t.Errorf("%v %v", list, single)
 	}

@@ -49,7 +49,7 @@ func (p *peer) readHistory(ctx context.Context) {
 	if known != nil {
 		path += "?unless=" + strconv.FormatUint(known.Version, 10)
 	}
-	got, err := ask[incidents.History](ctx, p, path)
+	got, err := fetch[incidents.History](ctx, p, path)
 	if err != nil || got.Since.IsZero() || known != nil && got.Version == known.Version {
 		return
 	}
@@ -64,7 +64,7 @@ func (p *peer) readHistory(ctx context.Context) {
 		delete(h.histories, oldest.Member)
 	}
 	h.merged = nil
-	h.each(func(page *page) { page.history = true })
+	h.notifyPages(func(page *page) { page.history = true })
 }
 
 // history returns the incidents merged from the histories of all routers. The result is cached, and is never modified.

@@ -15,7 +15,7 @@ import (
 
 const (
 	// discoveryInterval is the time between two calls of Source.Look, which lists the routers.
-	lookEvery = 2 * time.Second
+	discoveryInterval = 2 * time.Second
 	// linger is how long the routers' streams stay open after the last page was closed, so that a reopened page can show the
 	// events of the meantime.
 	linger = 5 * time.Minute
@@ -24,38 +24,38 @@ const (
 	fullStreams = 3
 	// firstListTimeout is how long the spare streams with procedures are delayed at most, while the first such stream
 	// delivers the procedure list that a new page is waiting for.
-	firstList = time.Second
+	firstListTimeout = time.Second
 )
 
 // hub collects the cluster's state from the routers, and distributes it to all open browser pages.
 type hub struct {
 	source Source
 	// windowsWake wakes the goroutine that runs followWindows.
-	rewindow chan struct{}
+	windowsWake chan struct{}
 
 	mu sync.Mutex
 	// stopWatching stops the goroutines that read from the routers. It is nil while they are not running.
-	running context.CancelFunc
-	idle    *time.Timer // calls pause once no page has been open for linger
-	closed  bool
-	wg      sync.WaitGroup
+	stopWatching context.CancelFunc
+	idle         *time.Timer // calls pause once no page has been open for linger
+	closed       bool
+	wg           sync.WaitGroup
 
-	cluster *Cluster
-	trouble string // error of the last Source.Look, or ""
-	peers   map[string]*peer
-	speaker *peer // the router whose procedures and services the pages show
+	cluster     *Cluster
+	sourceError string // error of the last Source.Look, or ""
+	peers       map[string]*peer
+	primary     *peer // the router whose procedures and services the pages show
 	// registered holds the procedures that have callees, and declared the procedures that have a WampProcedure.
 	registered map[Key]v1alpha1.RouterProcedureState
 	declared   map[Key]Declaration
 	// complete is true once a router's full procedure list has been loaded. Later changes are recorded as events.
-	complete     bool
-	listed       chan struct{}  // closed when complete becomes true
-	callees      map[string]int // maps a router's name to its number of callees
-	rotations    map[uint64]*rotation
-	reported     view.Problems // the problems of procedures and services, from all routers
-	notes        map[Key]note
-	serviceNotes map[string]note // maps a WampService.ID to the service's worst problem
-	served       served
+	complete        bool
+	firstListLoaded chan struct{}  // closed when complete becomes true
+	callees         map[string]int // maps a router's name to its number of callees
+	rotations       map[uint64]*rotation
+	reported        view.Problems // the problems of procedures and services, from all routers
+	notes           map[Key]problemSummary
+	serviceNotes    map[string]problemSummary // maps a WampService.ID to the service's worst problem
+	served          served
 	// live caches the result of liveServices: it maps a WampService.ID to the merged state of a service with instances. A
 	// change of any service resets it to nil.
 	live map[string]v1alpha1.RouterServiceState
@@ -71,16 +71,16 @@ type hub struct {
 
 func newHub(source Source) *hub {
 	h := &hub{source: source, pages: map[string]*page{}, declared: map[Key]Declaration{}, histories: map[string]*incidents.History{}}
-	h.rewindow = make(chan struct{}, 1)
+	h.windowsWake = make(chan struct{}, 1)
 	h.journal = journal{departures: map[formerCallee]time.Time{}}
-	h.journal.announce = func(e *Event) { h.each(func(p *page) { p.event(e) }) }
+	h.journal.announce = func(e *Event) { h.notifyPages(func(p *page) { p.queueEvent(e) }) }
 	h.reset()
 	return h
 }
 
 // reset discards the routers and the current state that they have reported. The journal and the incident histories are kept.
 func (h *hub) reset() {
-	h.speaker, h.complete, h.listed = nil, false, make(chan struct{})
+	h.primary, h.complete, h.firstListLoaded = nil, false, make(chan struct{})
 	h.peers, h.callees, h.rotations = map[string]*peer{}, map[string]int{}, map[uint64]*rotation{}
 	h.registered = map[Key]v1alpha1.RouterProcedureState{}
 	h.reported = view.Problems{}
@@ -104,10 +104,10 @@ func (h *hub) join(p *page) bool {
 		h.idle.Stop()
 		h.idle = nil
 	}
-	if h.running == nil {
+	if h.stopWatching == nil {
 		ctx, cancel := context.WithCancel(context.Background())
-		h.running = cancel
-		h.wg.Go(func() { h.look(ctx) })
+		h.stopWatching = cancel
+		h.wg.Go(func() { h.discoverRouters(ctx) })
 		h.wg.Go(func() { h.followWindows(ctx) })
 	}
 	return true
@@ -133,11 +133,11 @@ func (h *hub) pause() {
 }
 
 func (h *hub) stop() {
-	if h.running == nil {
+	if h.stopWatching == nil {
 		return
 	}
-	h.running()
-	h.running = nil
+	h.stopWatching()
+	h.stopWatching = nil
 	h.reset()
 }
 
@@ -159,11 +159,11 @@ func (h *hub) close() {
 }
 
 // discoverRouters calls Source.Look periodically and updates the hub's set of routers, until ctx is done.
-func (h *hub) look(ctx context.Context) {
-	again := time.NewTicker(lookEvery)
-	defer again.Stop()
+func (h *hub) discoverRouters(ctx context.Context) {
+	ticker := time.NewTicker(discoveryInterval)
+	defer ticker.Stop()
 	for {
-		limited, cancel := context.WithTimeout(ctx, 5*lookEvery)
+		limited, cancel := context.WithTimeout(ctx, 5*discoveryInterval)
 		cluster, err := h.source.Look(limited)
 		cancel()
 		h.mu.Lock()
@@ -172,26 +172,26 @@ func (h *hub) look(ctx context.Context) {
 			h.mu.Unlock()
 			return
 		}
-		h.trouble = ""
+		h.sourceError = ""
 		if err != nil {
-			h.trouble = err.Error()
+			h.sourceError = err.Error()
 		} else {
-			h.found(ctx, cluster)
+			h.syncRouters(ctx, cluster)
 		}
 		h.promote()
 		h.journal.prune()
-		h.each(func(p *page) { p.cluster = true })
+		h.notifyPages(func(p *page) { p.cluster = true })
 		h.mu.Unlock()
 		select {
 		case <-ctx.Done():
 			return
-		case <-again.C:
+		case <-ticker.C:
 		}
 	}
 }
 
 // syncRouters starts reading from the routers that are new in cluster, and drops the routers that were removed or replaced.
-func (h *hub) found(ctx context.Context, cluster *Cluster) {
+func (h *hub) syncRouters(ctx context.Context, cluster *Cluster) {
 	h.cluster = cluster
 	now := map[string]Router{}
 	for _, r := range cluster.Routers {
@@ -202,7 +202,7 @@ func (h *hub) found(ctx context.Context, cluster *Cluster) {
 			if p.cancel != nil {
 				p.cancel()
 			}
-			h.lost(p, "the router was replaced or removed")
+			h.markDisconnected(p, "the router was replaced or removed")
 			delete(h.peers, name)
 		}
 	}
@@ -211,7 +211,7 @@ func (h *hub) found(ctx context.Context, cluster *Cluster) {
 			p.State, p.Place = r.State, r.Place
 			continue
 		}
-		p := &peer{Router: r, hub: h, hurry: make(chan struct{}, 1), recount: make(chan struct{}, 1)}
+		p := &peer{Router: r, hub: h, pollWake: make(chan struct{}, 1), figuresWake: make(chan struct{}, 1)}
 		h.peers[r.Name] = p
 		if r.Get != nil {
 			var following context.Context
@@ -223,35 +223,37 @@ func (h *hub) found(ctx context.Context, cluster *Cluster) {
 		}
 	}
 	if cluster.Known {
-		h.declare(cluster.Declared)
+		h.setDeclarations(cluster.Declared)
 	}
 }
 
 // setDeclarations replaces the declared procedures, and notifies the pages of each procedure whose declaration has changed.
-func (h *hub) declare(all []Declaration) {
+func (h *hub) setDeclarations(all []Declaration) {
 	next := make(map[Key]Declaration, len(all))
 	for _, d := range all {
 		if next[d.Key] = d; h.declared[d.Key] != d {
-			h.changed(d.Key)
+			h.procedureChanged(d.Key)
 		}
 	}
 	for key := range h.declared {
 		if _, still := next[key]; !still {
-			h.changed(key)
+			h.procedureChanged(key)
 		}
 	}
 	h.declared = next
 }
 
 // notifyPages calls mark on every open page to flag the changed data, and wakes the goroutine that sends the page's updates.
-func (h *hub) each(mark func(*page)) {
+func (h *hub) notifyPages(mark func(*page)) {
 	for _, p := range h.pages {
 		mark(p)
 		p.wake()
 	}
 }
 
-func (h *hub) changed(key Key) { h.each(func(p *page) { p.procedures[key] = struct{}{} }) }
+func (h *hub) procedureChanged(key Key) {
+	h.notifyPages(func(p *page) { p.procedures[key] = struct{}{} })
+}
 
 // sorted returns the routers in natural order of their names: demo-2 before demo-10.
 func (h *hub) sorted() []*peer {
@@ -281,7 +283,7 @@ func (h *hub) wantsFull(p *peer) bool {
 // of the routers that send them is usable as the source for the pages.
 func (h *hub) promote() {
 	peers := h.sorted()
-	if slices.ContainsFunc(peers, func(p *peer) bool { return p.promoted || p.speaks() && !h.isolated(p) }) {
+	if slices.ContainsFunc(peers, func(p *peer) bool { return p.promoted || p.canBePrimary() && !h.isolated(p) }) {
 		return
 	}
 	for _, p := range peers {
@@ -306,21 +308,21 @@ func (h *hub) loading(p *peer) bool {
 
 // noRouterAccess reports whether the Source provides access to no router's admin port. Pages then show only the declared
 // procedures.
-func (h *hub) blind() bool {
+func (h *hub) noRouterAccess() bool {
 	return h.cluster != nil && !slices.ContainsFunc(h.cluster.Routers, func(r Router) bool { return r.Get != nil })
 }
 
 // choosePrimary selects h.primary, the router whose procedures and services the pages show. It keeps the current router
 // while that is usable, and otherwise picks another with a full state stream. A router that is isolated from the others is
 // the last choice. If there is no candidate, the pages keep their data.
-func (h *hub) choose() {
-	fit := func(p *peer) bool { return p.speaks() && !h.isolated(p) }
-	if h.speaker != nil && fit(h.speaker) {
+func (h *hub) choosePrimary() {
+	fit := func(p *peer) bool { return p.canBePrimary() && !h.isolated(p) }
+	if h.primary != nil && fit(h.primary) {
 		return
 	}
 	peers := h.sorted()
 	if !slices.ContainsFunc(peers, fit) {
-		if fit = (*peer).speaks; h.speaker != nil && fit(h.speaker) {
+		if fit = (*peer).canBePrimary; h.primary != nil && fit(h.primary) {
 			return
 		}
 	}
@@ -328,9 +330,9 @@ func (h *hub) choose() {
 		if !fit(p) {
 			continue
 		}
-		h.speaker = p
+		h.primary = p
 		h.servicesChanged()
-		wake(p.hurry) // so that poll reads the new primary's declared services at once
+		wake(p.pollWake) // so that poll reads the new primary's declared services at once
 		for key := range h.registered {
 			_, windowed := h.windowed[key]
 			if !p.streams(key) && (!windowed || p.totals == nil) {
@@ -340,10 +342,10 @@ func (h *hub) choose() {
 		for key, state := range p.report.Procedures {
 			h.apply(keyOf(key), state)
 		}
-		wake(h.rewindow)
+		wake(h.windowsWake)
 		if !h.complete {
 			h.complete = true
-			close(h.listed)
+			close(h.firstListLoaded)
 		}
 		return
 	}
@@ -375,11 +377,13 @@ func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 
 // apply stores the state of a procedure as reported by h.primary. After the initial load, it also records the changes as
 // events.
-func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) { h.show(key, next, h.complete) }
+func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
+	h.updateProcedure(key, next, h.complete)
+}
 
 // updateProcedure stores the state of a procedure and notifies the pages, unless next is unchanged or outdated. If record is
 // true, it adds the differences from the previous state to the journal as events.
-func (h *hub) show(key Key, next v1alpha1.RouterProcedureState, record bool) {
+func (h *hub) updateProcedure(key Key, next v1alpha1.RouterProcedureState, record bool) {
 	last := h.registered[key]
 	if last.Invoke == next.Invoke && last.Active == next.Active && last.Service == next.Service && slices.Equal(last.Callees, next.Callees) || h.outdated(key, last, next) {
 		return
@@ -396,7 +400,7 @@ func (h *hub) show(key Key, next v1alpha1.RouterProcedureState, record bool) {
 		next.ChangedAgo = 0
 		h.registered[key] = next
 	}
-	h.changed(key)
+	h.procedureChanged(key)
 	if record {
 		h.record(key, last, next)
 	}

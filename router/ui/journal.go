@@ -68,11 +68,11 @@ func (j *journal) add(e Event) {
 }
 
 // eventsOf returns up to limit of a procedure's latest events, the newest first.
-func (j *journal) of(key Key, most int) []Event {
+func (j *journal) eventsOf(key Key, limit int) []Event {
 	out := []Event{}
 	for _, e := range slices.Backward(j.events) {
 		if e.Procedure != nil && *e.Procedure == key {
-			if out = append(out, *e); len(out) == most {
+			if out = append(out, *e); len(out) == limit {
 				break
 			}
 		}
@@ -81,7 +81,7 @@ func (j *journal) of(key Key, most int) []Event {
 }
 
 // recordDepartures records the departure of each callee that was connected to router, and is in before but not in after.
-func (j *journal) departed(key Key, router string, before, after []v1alpha1.RouterCalleeState) {
+func (j *journal) recordDepartures(key Key, router string, before, after []v1alpha1.RouterCalleeState) {
 	for _, c := range before {
 		if c.Replica == router && !listed(after, c) {
 			j.departures[formerCallee{key, c.Stamp}] = time.Now()

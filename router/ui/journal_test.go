@@ -36,7 +36,7 @@ func TestJournalHasOnlyRealTakeOvers(t *testing.T) {
 				for _, c := range r.callees {
 					p.Callees = append(p.Callees, v1alpha1.RouterCalleeState{Stamp: uint64(c), Replica: string(c)})
 				}
-				h.peers[r.router].take(t.Context(), &view.State{RouterState: v1alpha1.RouterState{
+				h.peers[r.router].applyLine(t.Context(), &view.State{RouterState: v1alpha1.RouterState{
 					Complete: first, Procedures: []v1alpha1.RouterProcedureState{p},
 					Router: &v1alpha1.RouterReplicaState{Ready: r.members != "", Members: strings.Split(r.members, "")},
 				}})

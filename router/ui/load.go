@@ -14,8 +14,8 @@ type load struct{ running, waiting int }
 // followLoad keeps p.load up to date from the router's load stream, which it reopens until ctx is done.
 func (p *peer) followLoad(ctx context.Context) {
 	for {
-		err := view.Follow(ctx, p.Get, "/v1/load?watch=true", func(line *v1alpha1.RouterLoad) { p.takeLoad(ctx, line) })
-		pause := 10 * retry
+		err := view.Follow(ctx, p.Get, "/v1/load?watch=true", func(line *v1alpha1.RouterLoad) { p.applyLoadLine(ctx, line) })
+		pause := 10 * initialBackoff
 		if isUnknownPath(err) {
 			pause = time.Minute // the router's version lacks GET /v1/load
 		}
@@ -27,7 +27,7 @@ func (p *peer) followLoad(ctx context.Context) {
 	}
 }
 
-func (p *peer) takeLoad(ctx context.Context, line *v1alpha1.RouterLoad) {
+func (p *peer) applyLoadLine(ctx context.Context, line *v1alpha1.RouterLoad) {
 	p.hub.mu.Lock()
 	defer p.hub.mu.Unlock()
 	if ctx.Err() != nil {

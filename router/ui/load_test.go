@@ -65,7 +65,7 @@ func firstMessage(b *testing.B, source Source, all int) []byte {
 	h.join(p)
 	for {
 		<-p.woken
-		m := h.take(p)
+		m := h.nextMessage(p)
 		if m == nil || !m.All {
 			continue
 		}

@@ -24,10 +24,10 @@ type page struct {
 	woken chan struct{}
 	ended chan struct{}
 
-	everything, cluster, activity bool
-	services, history, window     bool
-	procedures                    map[Key]struct{}
-	events                        []*Event
+	needsFullList, cluster, activity bool
+	services, history, window        bool
+	procedures                       map[Key]struct{}
+	events                           []*Event
 	// figures is true if there are new call statistics to send. They are sent at most once per figuresInterval.
 	figures     bool
 	figuresSent time.Time
@@ -54,7 +54,7 @@ type screen struct {
 
 func newPage(id string) *page {
 	p := &page{id: id, woken: make(chan struct{}, 1), ended: make(chan struct{}), procedures: map[Key]struct{}{}}
-	p.everything, p.cluster, p.activity = true, true, true
+	p.needsFullList, p.cluster, p.activity = true, true, true
 	p.services = true
 	p.history = true
 	p.wake()
@@ -73,7 +73,7 @@ func wake(waiting chan struct{}) {
 
 func (p *page) end() { close(p.ended) }
 
-func (p *page) event(e *Event) {
+func (p *page) queueEvent(e *Event) {
 	if len(p.events) >= recentEvents {
 		p.events = slices.Delete(p.events, 0, 1)
 	}
@@ -127,8 +127,8 @@ type calleeView struct {
 // activityView holds the data that changes with every call: each router's call counters, and the visible round-robin
 // rotations.
 type activityView struct {
-	Replicas  map[string]counters `json:"replicas"`
-	Rotations map[uint64]turns    `json:"rotations,omitempty"`
+	Replicas  map[string]counters     `json:"replicas"`
+	Rotations map[uint64]rotationView `json:"rotations,omitempty"`
 }
 
 type counters struct {
@@ -137,7 +137,7 @@ type counters struct {
 	Open   int     `json:"open"`
 }
 
-type turns struct {
+type rotationView struct {
 	// Last identifies the callee that got the latest call, by the Stamp of its registration.
 	Last  uint64  `json:"last"`
 	Count uint64  `json:"count"`
@@ -147,15 +147,15 @@ type turns struct {
 
 // nextMessage returns a message with the changes that p has not received yet, and marks them as sent. It returns nil if
 // there are none.
-func (h *hub) take(p *page) *message {
+func (h *hub) nextMessage(p *page) *message {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	m := &message{}
-	if p.cluster && (h.cluster != nil || h.trouble != "") {
+	if p.cluster && (h.cluster != nil || h.sourceError != "") {
 		m.Cluster = h.view()
 	}
 	// While no router supplies the services, send none, so that the browser keeps its last list.
-	if p.services && (h.speaker != nil && h.served.index != nil || h.blind()) {
+	if p.services && (h.primary != nil && h.served.index != nil || h.noRouterAccess()) {
 		m.Services = h.services(p.Service)
 		p.services = false
 	}
@@ -164,8 +164,8 @@ func (h *hub) take(p *page) *message {
 		p.history = false
 	}
 	switch {
-	case p.everything && (h.complete || h.blind()):
-		m.All, p.everything = true, false
+	case p.needsFullList && (h.complete || h.noRouterAccess()):
+		m.All, p.needsFullList = true, false
 		m.Procedures = make([]procedureView, 0, len(h.registered))
 		for key := range h.registered {
 			m.Procedures = append(m.Procedures, h.procedure(key))
@@ -176,12 +176,12 @@ func (h *hub) take(p *page) *message {
 			}
 		}
 		p.events = slices.Clone(h.journal.events[max(0, len(h.journal.events)-recentEvents):])
-	case !p.everything:
+	case !p.needsFullList:
 		for key := range p.procedures {
 			m.Procedures = append(m.Procedures, h.procedure(key))
 		}
 	}
-	if p.window && !p.everything {
+	if p.window && !p.needsFullList {
 		m.Window = h.windowOf(p)
 		p.window = false
 	}
@@ -223,10 +223,10 @@ func (h *hub) procedure(key Key) procedureView {
 	case out.Service != "" && (len(state.Callees) > 0 || declared.Name != ""):
 		out.Declared = "service " + out.Service
 	case declared.Name != "" && declared.Invoke != out.Invoke && worst.severity != failing:
-		worst = note{"declared with policy " + string(declared.Invoke), degraded}
+		worst = problemSummary{"declared with policy " + string(declared.Invoke), degraded}
 	}
 	if worst.summary == "" && declared.Note != "" {
-		worst = note{declared.Note, degraded}
+		worst = problemSummary{declared.Note, degraded}
 	}
 	out.Note = worst.summary
 	out.Severity = worst.severity
@@ -238,7 +238,7 @@ func (h *hub) procedure(key Key) procedureView {
 }
 
 func (h *hub) activity(s *screen) *activityView {
-	out := &activityView{Replicas: map[string]counters{}, Rotations: map[uint64]turns{}}
+	out := &activityView{Replicas: map[string]counters{}, Rotations: map[uint64]rotationView{}}
 	for name, p := range h.peers {
 		if a := &p.activity; a.calls.known {
 			out.Replicas[name] = counters{Calls: a.calls.rates.Calls, Errors: a.calls.rates.Errors, Open: a.open}
@@ -246,7 +246,7 @@ func (h *hub) activity(s *screen) *activityView {
 	}
 	for _, id := range s.Registrations {
 		if r := h.rotations[id]; r != nil {
-			out.Rotations[id] = turns{Last: r.LastTurn, Count: r.Turns, Rate: r.turns.rates.Calls, Owner: r.owner}
+			out.Rotations[id] = rotationView{Last: r.LastTurn, Count: r.Turns, Rate: r.turns.rates.Calls, Owner: r.owner}
 		}
 	}
 	return out
@@ -254,7 +254,7 @@ func (h *hub) activity(s *screen) *activityView {
 
 // setScreen records the content that is visible on page id, and triggers polls for it. It returns false if there is no such
 // page.
-func (h *hub) watch(id string, s screen) bool {
+func (h *hub) setScreen(id string, s screen) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	p := h.pages[id]
@@ -267,12 +267,12 @@ func (h *hub) watch(id string, s screen) bool {
 	}
 	if p.Window != s.Window || p.Hidden != s.Hidden {
 		p.window = true
-		wake(h.rewindow)
+		wake(h.windowsWake)
 	}
 	p.screen, p.activity, p.figures, p.figuresSent = s, true, true, time.Time{}
 	for _, peer := range h.peers {
-		wake(peer.hurry)
-		wake(peer.recount)
+		wake(peer.pollWake)
+		wake(peer.figuresWake)
 	}
 	return true
 }

@@ -14,9 +14,9 @@ import (
 const (
 	// initialBackoff is the first pause before a broken state stream is reopened. The pause doubles up to 20 times this
 	// value.
-	retry = 100 * time.Millisecond
+	initialBackoff = 100 * time.Millisecond
 	// requestTimeout is the timeout of a request to a router, except for streams.
-	patience = 5 * time.Second
+	requestTimeout = 5 * time.Second
 )
 
 // errPromoted ends a state stream that is to be opened again with procedures and services.
@@ -33,11 +33,11 @@ type peer struct {
 	// stream has delivered them.
 	promoted bool
 
-	connected bool
-	trouble   string // why the router is not connected
-	lostAt    time.Time
-	full      bool // true if the state stream includes procedures and services
-	report    view.Report
+	connected   bool
+	streamError string // why the router is not connected
+	lostAt      time.Time
+	full        bool // true if the state stream includes procedures and services
+	report      view.Report
 	// totals holds the router's counts of procedures and registrations. It is nil for routers before 0.6.0, whose state
 	// stream includes the undeclared procedures instead.
 	totals   *view.Totals
@@ -47,26 +47,26 @@ type peer struct {
 	activity activity
 	// load maps a procedure to its running and waiting calls. Idle procedures are left out, except for the entries of
 	// WampServices.
-	load    map[Key]load
-	figures map[Key]readingWindow
-	recount chan struct{} // wakes followFigures
-	hurry   chan struct{} // wakes poll
+	load        map[Key]load
+	figures     map[Key]sampleWindow
+	figuresWake chan struct{} // wakes followFigures
+	pollWake    chan struct{} // wakes poll
 }
 
 // canBePrimary reports whether this router can supply the procedures and services that the pages show.
-func (p *peer) speaks() bool {
+func (p *peer) canBePrimary() bool {
 	return p.connected && p.full && (p.report.Router.Ready || p.report.Router.Draining)
 }
 
 // streams reports whether the router's state stream currently lists the procedure key.
 func (p *peer) streams(key Key) bool {
-	_, listed := p.report.Procedures[key.inView()]
+	_, listed := p.report.Procedures[key.toViewKey()]
 	return listed
 }
 
 // follow reads the router's state stream, and reopens it with backoff until ctx is done.
 func (p *peer) follow(ctx context.Context) {
-	pause := retry
+	pause := initialBackoff
 	for {
 		err := p.streamState(ctx)
 		if ctx.Err() != nil {
@@ -77,16 +77,16 @@ func (p *peer) follow(ctx context.Context) {
 		}
 		p.hub.mu.Lock()
 		if p.connected {
-			pause = retry
+			pause = initialBackoff
 		}
-		p.hub.lost(p, err.Error())
+		p.hub.markDisconnected(p, err.Error())
 		p.hub.mu.Unlock()
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(pause):
 		}
-		pause = min(2*pause, 20*retry)
+		pause = min(2*pause, 20*initialBackoff)
 	}
 }
 
@@ -101,21 +101,21 @@ func (p *peer) streamState(ctx context.Context) error {
 	if !p.full && !p.promoted {
 		path += "&procedures=none"
 	}
-	busy, listed := p.full && p.hub.loading(p), p.hub.listed
+	busy, listed := p.full && p.hub.loading(p), p.hub.firstListLoaded
 	p.hub.mu.Unlock()
 	if busy {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-listed:
-		case <-time.After(firstList):
+		case <-time.After(firstListTimeout):
 		}
 	}
-	return view.Follow(ctx, p.Get, path, func(line *view.State) { p.take(ctx, line) })
+	return view.Follow(ctx, p.Get, path, func(line *view.State) { p.applyLine(ctx, line) })
 }
 
 // applyLine merges a line of the router's state stream into p.report, and passes the changes on to the pages.
-func (p *peer) take(ctx context.Context, line *view.State) {
+func (p *peer) applyLine(ctx context.Context, line *view.State) {
 	h := p.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -123,9 +123,9 @@ func (p *peer) take(ctx context.Context, line *view.State) {
 		return
 	}
 	if !p.connected {
-		p.connected, p.trouble = true, ""
-		wake(p.recount)
-		wake(p.hurry)
+		p.connected, p.streamError = true, ""
+		wake(p.figuresWake)
+		wake(p.pollWake)
 		if h.complete && p.report.Router != nil {
 			h.journal.add(Event{Kind: "back", Replica: p.Name})
 		}
@@ -136,35 +136,35 @@ func (p *peer) take(ctx context.Context, line *view.State) {
 	}
 	for i := range line.Procedures {
 		key := view.KeyOf(&line.Procedures[i])
-		h.journal.departed(keyOf(key), p.Name, p.report.Procedures[key].Callees, line.Procedures[i].Callees)
+		h.journal.recordDepartures(keyOf(key), p.Name, p.report.Procedures[key].Callees, line.Procedures[i].Callees)
 	}
 	members := p.members()
 	p.report.Name = p.Name
 	changes, _ := p.report.Fold(&line.RouterState)
 	if line.Router != nil {
 		p.totals = line.Totals
-		h.each(func(page *page) { page.cluster = true })
-		wake(h.rewindow)
+		h.notifyPages(func(page *page) { page.cluster = true })
+		wake(h.windowsWake)
 	}
 	if len(changes.Services) > 0 || line.Complete || !slices.Equal(members, p.members()) {
 		h.servicesChanged()
 	}
-	if p.full && h.speaker == p && !line.Complete && p.speaks() && (line.Router == nil || !h.isolated(p)) {
+	if p.full && h.primary == p && !line.Complete && p.canBePrimary() && (line.Router == nil || !h.isolated(p)) {
 		for i := range line.Procedures {
 			key := view.KeyOf(&line.Procedures[i])
 			h.apply(keyOf(key), p.report.Procedures[key])
 		}
 		return
 	}
-	if h.speaker == p {
+	if h.primary == p {
 		// The router's whole procedure list may have changed, so make choosePrimary load a list again.
-		h.speaker = nil
+		h.primary = nil
 	}
-	h.choose()
+	h.choosePrimary()
 }
 
 // markDisconnected records that p's state stream has ended for the reason why, and notifies the pages.
-func (h *hub) lost(p *peer, why string) {
+func (h *hub) markDisconnected(p *peer, why string) {
 	if p.connected {
 		p.connected, p.full, p.lostAt = false, false, time.Now()
 		p.activity, p.figures = activity{}, nil
@@ -174,19 +174,19 @@ func (h *hub) lost(p *peer, why string) {
 		if h.complete {
 			h.journal.add(Event{Kind: "lost", Replica: p.Name})
 		}
-		h.choose()
+		h.choosePrimary()
 	}
 	p.promoted = false
-	p.trouble = why
-	h.each(func(page *page) { page.cluster, page.activity, page.figures = true, true, true })
+	p.streamError = why
+	h.notifyPages(func(page *page) { page.cluster, page.activity, page.figures = true, true, true })
 }
 
 // isUnknownPath reports whether err is an HTTP 404, which means that the router's version lacks the endpoint.
 func isUnknownPath(err error) bool { return view.HasStatus(err, http.StatusNotFound) }
 
 // fetch sends one GET request for path to the router's admin port, and decodes the JSON response.
-func ask[T any](ctx context.Context, p *peer, path string) (*T, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func fetch[T any](ctx context.Context, p *peer, path string) (*T, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	out := new(T)
 	err := view.Port(p.Get).Read(ctx, path, out)

@@ -74,7 +74,7 @@ func TestListsGoOnWithoutTheFirstFullStreams(t *testing.T) {
 		h := newHub(source)
 		defer h.close()
 		h.join(newPage("1"))
-		time.Sleep(lookEvery + time.Second)
+		time.Sleep(discoveryInterval + time.Second)
 		h.mu.Lock()
 		for name, p := range h.peers {
 			if p.full {
@@ -82,7 +82,7 @@ func TestListsGoOnWithoutTheFirstFullStreams(t *testing.T) {
 			}
 		}
 		h.mu.Unlock()
-		time.Sleep(2 * lookEvery)
+		time.Sleep(2 * discoveryInterval)
 
 		h.mu.Lock()
 		defer h.mu.Unlock()

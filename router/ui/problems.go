@@ -15,7 +15,7 @@ import (
 
 // readProblems asks a router for the problems of procedures and services. Routers before 0.4.0 report none.
 func (p *peer) readProblems(ctx context.Context) {
-	got, err := ask[view.Problems](ctx, p, "/v1/problems")
+	got, err := fetch[view.Problems](ctx, p, "/v1/problems")
 	h := p.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -36,10 +36,10 @@ func (h *hub) mergeProblems() {
 		}
 	}
 	h.reported = *view.MergeProblems(answers)
-	notes := map[Key]note{}
-	serviceNotes := map[string]note{}
+	notes := map[Key]problemSummary{}
+	serviceNotes := map[string]problemSummary{}
 	for _, problem := range h.reported.Problems {
-		found := note{problem.Summary, severityOf(problem.Reason)}
+		found := problemSummary{problem.Summary, severityOf(problem.Reason)}
 		for _, key := range affectedProcedures(&problem) {
 			notes[key] = cmp.Or(notes[key], found)
 		}
@@ -50,19 +50,19 @@ func (h *hub) mergeProblems() {
 	if !maps.Equal(serviceNotes, h.serviceNotes) {
 		for key, state := range h.registered {
 			if serviceNotes[state.Service] != h.serviceNotes[state.Service] {
-				h.changed(key)
+				h.procedureChanged(key)
 			}
 		}
 	}
 	h.serviceNotes = serviceNotes
 	for key, before := range h.notes {
 		if notes[key] != before {
-			h.changed(key)
+			h.procedureChanged(key)
 		}
 	}
 	for key := range notes {
-		if h.notes[key] == (note{}) {
-			h.changed(key)
+		if h.notes[key] == (problemSummary{}) {
+			h.procedureChanged(key)
 		}
 	}
 	h.notes = notes
@@ -92,8 +92,8 @@ func affectedProcedures(problem *view.Problem) []Key {
 	return keys
 }
 
-// note is the most severe problem of a procedure or service.
-type note struct {
+// problemSummary is the most severe problem of a procedure or service.
+type problemSummary struct {
 	summary  string
 	severity severity
 }
@@ -109,7 +109,7 @@ const (
 	// atRisk marks a risk that does not affect calls yet: surplus routers, or a dependency on a single router.
 	atRisk severity = "risk"
 	// informational marks a notice, which needs no action.
-	noticed severity = "notice"
+	informational severity = "notice"
 )
 
 func severityOf(reason view.Reason) severity {
@@ -144,8 +144,8 @@ func (h *hub) routerStates() map[string]*v1alpha1.RouterReplicaState {
 func (h *hub) problems() []problemView {
 	first := []problemView{}
 	var out []problemView
-	if h.trouble != "" {
-		first = append(first, problemView{Problem: Problem{Title: "The cluster cannot be read", Text: h.trouble}, Severity: failing})
+	if h.sourceError != "" {
+		first = append(first, problemView{Problem: Problem{Title: "The cluster cannot be read", Text: h.sourceError}, Severity: failing})
 	}
 	if h.cluster != nil {
 		for _, problem := range h.cluster.Problems {
@@ -156,18 +156,18 @@ func (h *hub) problems() []problemView {
 	for _, p := range h.sorted() {
 		switch {
 		case p.connected:
-			for _, problem := range view.JudgeRouter(p.Name, p.links, states) {
-				out = append(out, shown(&problem))
+			for _, problem := range view.EvaluateRouter(p.Name, p.links, states) {
+				out = append(out, newProblemView(&problem))
 			}
-		case p.State == "" && p.trouble != "":
+		case p.State == "" && p.streamError != "":
 			first = append(first, problemView{
-				Problem:  Problem{Title: p.Name + " is out of reach", Text: strings.TrimRight(p.trouble, ".") + ".", Since: p.lostAt},
+				Problem:  Problem{Title: p.Name + " is out of reach", Text: strings.TrimRight(p.streamError, ".") + ".", Since: p.lostAt},
 				Severity: degraded, Commands: h.command("Look at its pod", "describe", p.Name),
 			})
 		}
 	}
 	for i := range h.reported.Problems {
-		card := shown(&h.reported.Problems[i])
+		card := newProblemView(&h.reported.Problems[i])
 		card.Commands = h.remedies(&h.reported.Problems[i])
 		out = append(out, card)
 	}
@@ -187,12 +187,12 @@ func (h *hub) risks() []problemView {
 	live := slices.SortedFunc(maps.Values(h.liveServices()), func(a, b v1alpha1.RouterServiceState) int { return cmp.Compare(a.Service, b.Service) })
 	out := []problemView{}
 	for _, problem := range view.SurplusRisks(h.routerStates()) {
-		card := shown(&problem)
+		card := newProblemView(&problem)
 		card.Severity = atRisk
 		out = append(out, card)
 	}
-	for _, problem := range view.NewProblems(view.Concentrations(live, h.routerStates())).Problems {
-		card := shown(&problem)
+	for _, problem := range view.NewProblems(view.SingleRouterRisks(live, h.routerStates())).Problems {
+		card := newProblemView(&problem)
 		card.Severity = atRisk
 		if problem.Service == "" {
 			card.Commands = h.rebalance()
@@ -202,7 +202,7 @@ func (h *hub) risks() []problemView {
 	return out
 }
 
-func shown(p *view.Problem) problemView {
+func newProblemView(p *view.Problem) problemView {
 	out := problemView{Problem: Problem{Title: p.Title(), Text: p.Text, Since: p.Since, Service: p.Service}, Severity: severityOf(p.Reason)}
 	out.Calls = p.Reason == view.CallsFail || p.Reason == view.CallsUnserved || p.Reason == view.CallsDenied
 	// A service's URI pattern is not a registered procedure, so link its problem only to the service.

@@ -10,7 +10,7 @@ import (
 // hubWithFailingCalls returns a hub whose router reports failed calls of orders.place, below the prefix of a service.
 func hubWithFailingCalls() *hub {
 	subject := view.Subject{Realm: "shop", Service: "orders", URI: "orders.", Match: v1alpha1.MatchPrefix}
-	problems := view.JudgeCalls(subject, &view.CallCounts{All: 10, Errors: 10, Failing: []string{"orders.place"}})
+	problems := view.EvaluateCalls(subject, &view.CallCounts{All: 10, Errors: 10, Failing: []string{"orders.place"}})
 	h := newHub(nowhere{})
 	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Problems: problems}}
 	h.mergeProblems()
@@ -30,7 +30,7 @@ func TestFailingCallsMarkOnlyTheCalledProcedure(t *testing.T) {
 
 func TestLostRouterIsTheFirstProblem(t *testing.T) {
 	h := hubWithFailingCalls()
-	h.peers = map[string]*peer{"b": {Router: Router{Name: "b"}, hub: h, trouble: "connection refused"}}
+	h.peers = map[string]*peer{"b": {Router: Router{Name: "b"}, hub: h, streamError: "connection refused"}}
 	if got := h.problems(); len(got) != 2 || got[0].Title != "b is out of reach" {
 		t.Errorf("the problems are %+v", got)
 	}

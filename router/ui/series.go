@@ -13,7 +13,7 @@ import (
 )
 
 // fetchAllTimeout is how long a request to all routers waits for the slowest router.
-const slowRouter = 3 * time.Second
+const fetchAllTimeout = 3 * time.Second
 
 // seriesView is the time series of the last minutes' calls, for the page's charts. It covers the whole cluster, or one
 // service or procedure.
@@ -40,7 +40,7 @@ func (s *Server) series(w http.ResponseWriter, r *http.Request) {
 			query.Set(name, value)
 		}
 	}
-	answers := askAll[view.Series](r.Context(), s.hub, "/v1/series?"+query.Encode(), func(*peer) bool { return true })
+	answers := fetchAll[view.Series](r.Context(), s.hub, "/v1/series?"+query.Encode(), func(*peer) bool { return true })
 	sum := sumSeries(answers)
 	if len(query) > 0 {
 		clear(sum.Routers)
@@ -95,15 +95,15 @@ func sumSeries(answers map[string]*view.Series) *seriesView {
 
 // fetchAll requests path from each connected router for which wanted returns true. It returns a map from router names to the
 // successful responses.
-func askAll[T any](ctx context.Context, h *hub, path string, wanted func(*peer) bool) map[string]*T {
+func fetchAll[T any](ctx context.Context, h *hub, path string, wanted func(*peer) bool) map[string]*T {
 	h.mu.Lock()
 	peers := maps.Clone(h.peers)
 	maps.DeleteFunc(peers, func(_ string, p *peer) bool { return !p.connected || !wanted(p) })
 	h.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, slowRouter)
+	ctx, cancel := context.WithTimeout(ctx, fetchAllTimeout)
 	defer cancel()
 	// Ignore errors, because the page reports unreachable routers elsewhere.
-	answers, _ := view.AskAll(peers, len(peers), func(p *peer) (*T, error) { return ask[T](ctx, p, path) })
+	answers, _ := view.AskAll(peers, len(peers), func(p *peer) (*T, error) { return fetch[T](ctx, p, path) })
 	return answers
 }
 
@@ -111,7 +111,7 @@ func askAll[T any](ctx context.Context, h *hub, path string, wanted func(*peer) 
 // own router, because no other router stores them.
 func (s *Server) realm(w http.ResponseWriter, r *http.Request) {
 	path := "/v1/realm?" + url.Values{"realm": {r.URL.Query().Get("realm")}, "match": {r.URL.Query().Get("match")}}.Encode()
-	realm, err := one[v1alpha1.RouterRealm](r.Context(), s.hub, path)
+	realm, err := fetchFromPrimary[v1alpha1.RouterRealm](r.Context(), s.hub, path)
 	if err != nil {
 		fail(w, err)
 		return
@@ -123,7 +123,7 @@ func (s *Server) realm(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	joined := map[uint64]int64{}
-	for _, other := range askAll[v1alpha1.RouterRealm](r.Context(), s.hub, path, func(p *peer) bool { return lacking[p.Name] }) {
+	for _, other := range fetchAll[v1alpha1.RouterRealm](r.Context(), s.hub, path, func(p *peer) bool { return lacking[p.Name] }) {
 		for _, session := range other.Sessions {
 			joined[session.Session] = max(joined[session.Session], session.Joined)
 		}

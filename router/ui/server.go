@@ -124,7 +124,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		case <-activity.C:
 		case <-p.woken:
 		}
-		m := s.hub.take(p)
+		m := s.hub.nextMessage(p)
 		if m == nil {
 			continue
 		}
@@ -155,7 +155,7 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "reading what is on the screen: "+err.Error(), http.StatusBadRequest)
 	case max(len(body.Registrations), len(body.Procedures)) > v1alpha1.MaxRouterActivity:
 		http.Error(w, fmt.Sprintf("at most %d procedures", v1alpha1.MaxRouterActivity), http.StatusBadRequest)
-	case !s.hub.watch(body.Page, body.screen):
+	case !s.hub.setScreen(body.Page, body.screen):
 		http.Error(w, "the page has no stream of events", http.StatusNotFound)
 	default:
 		w.WriteHeader(http.StatusNoContent)
@@ -167,13 +167,13 @@ func (s *Server) procedure(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	key := Key{Realm: query.Get("realm"), Match: v1alpha1.MatchPolicy(query.Get("match")), URI: query.Get("uri")}
 	path := "/v1/callees?" + url.Values{"realm": {key.Realm}, "match": {string(key.Match)}, "uri": {key.URI}}.Encode()
-	callees, err := one[v1alpha1.RouterCallees](r.Context(), s.hub, path)
+	callees, err := fetchFromPrimary[v1alpha1.RouterCallees](r.Context(), s.hub, path)
 	if err != nil {
 		fail(w, err)
 		return
 	}
 	s.hub.mu.Lock()
-	events := s.hub.journal.of(key, 50)
+	events := s.hub.journal.eventsOf(key, 50)
 	s.hub.mu.Unlock()
 	reply(w, map[string]any{"callees": callees, "events": events})
 }
@@ -181,18 +181,18 @@ func (s *Server) procedure(w http.ResponseWriter, r *http.Request) {
 var errNoRouter = errors.New("no router is connected")
 
 // fetchFromPrimary requests path from the router whose procedures and services the pages show.
-func one[T any](ctx context.Context, h *hub, path string) (*T, error) {
+func fetchFromPrimary[T any](ctx context.Context, h *hub, path string) (*T, error) {
 	h.mu.Lock()
-	p := h.speaker
+	p := h.primary
 	h.mu.Unlock()
 	if p == nil {
 		return nil, errNoRouter
 	}
-	return ask[T](ctx, p, path)
+	return fetch[T](ctx, p, path)
 }
 
 func forward[T any](s *Server, w http.ResponseWriter, r *http.Request, path string) {
-	got, err := one[T](r.Context(), s.hub, path)
+	got, err := fetchFromPrimary[T](r.Context(), s.hub, path)
 	if err != nil {
 		fail(w, err)
 		return

@@ -60,7 +60,7 @@ type instanceView struct {
 
 func (h *hub) servicesChanged() {
 	h.live = nil
-	h.each(func(p *page) {
+	h.notifyPages(func(p *page) {
 		p.services = true
 		p.cluster = true // the cluster view's Risks depend on the services' instances
 	})
@@ -69,7 +69,7 @@ func (h *hub) servicesChanged() {
 // staleDocuments returns the hash of the snapshot that p has loaded, and reports whether h.served must be fetched again. It
 // returns "" and false unless p is h.primary.
 func (h *hub) staleDocuments(p *peer) (hash string, stale bool) {
-	if h.speaker != p {
+	if h.primary != p {
 		return "", false
 	}
 	hash = p.report.Router.Documents.Hash
@@ -85,7 +85,7 @@ func (p *peer) readServed(ctx context.Context) {
 	if !stale {
 		return
 	}
-	got, err := ask[view.Declarations](ctx, p, "/v1/declarations")
+	got, err := fetch[view.Declarations](ctx, p, "/v1/declarations")
 	if isUnknownPath(err) {
 		got = &view.Declarations{} // routers before 0.4.0 have no services
 	} else if err != nil {
@@ -106,7 +106,7 @@ func (p *peer) readServed(ctx context.Context) {
 	}
 	h.served = next
 	for key := range h.declared {
-		h.changed(key)
+		h.procedureChanged(key)
 	}
 	h.servicesChanged()
 }
@@ -125,12 +125,12 @@ func (h *hub) serviceOf(key Key) string {
 
 // liveServices maps the WampService.ID of each service with instances to its state, merged from the routers' reports.
 func (h *hub) liveServices() map[string]v1alpha1.RouterServiceState {
-	if h.speaker == nil || h.live != nil {
+	if h.primary == nil || h.live != nil {
 		return h.live
 	}
 	var reports []view.Report
 	for _, p := range h.peers {
-		if p == h.speaker || p.speaks() && !h.isolated(p) {
+		if p == h.primary || p.canBePrimary() && !h.isolated(p) {
 			reports = append(reports, p.report)
 		}
 	}
@@ -164,7 +164,7 @@ func (h *hub) services(detailed string) []serviceView {
 			Procedures: state.Procedures, Instances: len(state.Instances) + state.Omitted, Term: state.Term, Lease: state.Lease,
 		}
 		// Evaluate the instances here, because the state stream is more current than the routers' polled problem lists.
-		found := view.NewProblems(append(view.JudgeService(declared, &state), ofFailures[id]...)).Problems
+		found := view.NewProblems(append(view.EvaluateService(declared, &state), ofFailures[id]...)).Problems
 		switch {
 		case len(found) > 0:
 			row.Severity = severityOf(found[0].Reason)

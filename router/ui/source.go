@@ -80,7 +80,7 @@ type Key struct {
 
 func keyOf(key view.ProcedureKey) Key { return Key{Realm: key.Realm, Match: key.Match, URI: key.URI} }
 
-func (k Key) inView() view.ProcedureKey {
+func (k Key) toViewKey() view.ProcedureKey {
 	return view.ProcedureKey{Realm: k.Realm, URI: k.URI, Match: k.Match}
 }
 

@@ -17,11 +17,11 @@ type entryFigures struct {
 
 // addEntries adds one router's call statistics for each spec.traffic entry to sums. They are computed from the first sample
 // in r that contains the entry.
-func addEntries(sums []entryFigures, r readingWindow) []entryFigures {
+func addEntries(sums []entryFigures, r sampleWindow) []entryFigures {
 	for _, now := range r.Last().entries {
 		same := func(e v1alpha1.RouterTrafficFigures) bool { return e.Instances == now.Instances }
-		since := r.From(func(one *reading) bool { return slices.ContainsFunc(one.entries, same) })
-		seconds := since.Seconds(figuresFrom)
+		since := r.From(func(one *sample) bool { return slices.ContainsFunc(one.entries, same) })
+		seconds := since.Seconds(minRateSpan)
 		if seconds == 0 {
 			continue
 		}

@@ -49,7 +49,7 @@ func (h *hub) followWindows(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-h.rewindow:
+		case <-h.windowsWake:
 		case <-time.After(maxWindowPause):
 		}
 		began := time.Now()
@@ -63,15 +63,15 @@ func (h *hub) followWindows(ctx context.Context) {
 }
 
 func (h *hub) readWindows(ctx context.Context) {
-	speaker, contents := h.wantedWindows()
-	if speaker == nil {
+	primary, contents := h.wantedWindows()
+	if primary == nil {
 		return
 	}
 	for w, known := range contents {
 		if known != nil {
 			continue
 		}
-		got, err := ask[view.State](ctx, speaker, "/v1/state?"+w.selection().Query().Encode())
+		got, err := fetch[view.State](ctx, primary, "/v1/state?"+w.selection().Query().Encode())
 		if err != nil || got.Totals == nil || got.Router == nil {
 			return
 		}
@@ -79,7 +79,7 @@ func (h *hub) readWindows(ctx context.Context) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if ctx.Err() == nil && h.speaker == speaker {
+	if ctx.Err() == nil && h.primary == primary {
 		h.showWindows(contents)
 	}
 }
@@ -90,7 +90,7 @@ func (h *hub) readWindows(ctx context.Context) {
 func (h *hub) wantedWindows() (*peer, map[window]*windowContent) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.speaker == nil || h.speaker.totals == nil {
+	if h.primary == nil || h.primary.totals == nil {
 		return nil, nil
 	}
 	contents := map[window]*windowContent{}
@@ -100,7 +100,7 @@ func (h *hub) wantedWindows() (*peer, map[window]*windowContent) {
 		}
 		known := h.windows[page.Window]
 		// Always repeat a query for one URI. It is cheap, and a switchover does not change ListHash.
-		outdated := known != nil && !page.Hidden && (page.Window.URI != "" || known.listHash != h.speaker.report.Router.ListHash)
+		outdated := known != nil && !page.Hidden && (page.Window.URI != "" || known.listHash != h.primary.report.Router.ListHash)
 		if _, wanted := contents[page.Window]; !wanted || outdated {
 			contents[page.Window] = known
 		}
@@ -108,7 +108,7 @@ func (h *hub) wantedWindows() (*peer, map[window]*windowContent) {
 			contents[page.Window] = nil
 		}
 	}
-	return h.speaker, contents
+	return h.primary, contents
 }
 
 // showWindows replaces the hub's undeclared procedures with the procedures in contents, and notifies the pages.
@@ -125,18 +125,18 @@ func (h *hub) showWindows(contents map[window]*windowContent) {
 	}
 	for key := range h.windowed {
 		_, still := next[key]
-		if !still && !h.speaker.streams(key) {
-			h.show(key, v1alpha1.RouterProcedureState{}, watched[key.URI])
+		if !still && !h.primary.streams(key) {
+			h.updateProcedure(key, v1alpha1.RouterProcedureState{}, watched[key.URI])
 		}
 	}
 	for key, state := range next {
 		_, shown := h.windowed[key]
-		if !h.speaker.streams(key) {
-			h.show(key, state, shown || watched[key.URI])
+		if !h.primary.streams(key) {
+			h.updateProcedure(key, state, shown || watched[key.URI])
 		}
 	}
 	if !maps.Equal(contents, h.windows) {
-		h.each(func(p *page) { p.window = true })
+		h.notifyPages(func(p *page) { p.window = true })
 	}
 	h.windowed = next
 	h.windows = contents

@@ -27,13 +27,13 @@ type routerView struct {
 	Name  string `json:"name"`
 	Place string `json:"place,omitempty"`
 	// State is "ready", "draining", "minority", "starting", "connecting", "out of reach", or the state of the pod.
-	State    string     `json:"state"`
-	Why      string     `json:"why,omitempty"`
-	Heard    bool       `json:"heard"`
-	Version  string     `json:"version,omitempty"`
-	Sessions int        `json:"sessions"`
-	Callees  int        `json:"callees"`
-	Links    []linkView `json:"links,omitempty"`
+	State     string     `json:"state"`
+	Why       string     `json:"why,omitempty"`
+	Connected bool       `json:"heard"`
+	Version   string     `json:"version,omitempty"`
+	Sessions  int        `json:"sessions"`
+	Callees   int        `json:"callees"`
+	Links     []linkView `json:"links,omitempty"`
 }
 
 type linkView struct {
@@ -47,8 +47,8 @@ func (h *hub) view() *clusterView {
 	out := &clusterView{Problems: h.problems(), Risks: h.risks(), Routers: []routerView{}, Loaded: h.complete}
 	out.Notices = h.notices()
 	out.Realms = h.served.realms
-	if h.speaker != nil && h.speaker.totals != nil {
-		out.Undeclared = new(h.speaker.totals.Undeclared)
+	if h.primary != nil && h.primary.totals != nil {
+		out.Undeclared = new(h.primary.totals.Undeclared)
 	}
 	if h.cluster != nil {
 		out.Name, out.Replicas, out.Known = h.cluster.Name, h.cluster.Replicas, h.cluster.Known
@@ -60,11 +60,11 @@ func (h *hub) view() *clusterView {
 }
 
 func (p *peer) view() routerView {
-	out := routerView{Name: p.Name, Place: p.Place, Heard: p.connected, Callees: p.hub.callees[p.Name], State: p.State}
+	out := routerView{Name: p.Name, Place: p.Place, Connected: p.connected, Callees: p.hub.callees[p.Name], State: p.State}
 	if !p.connected {
-		if out.Why = p.trouble; out.State == "" {
+		if out.Why = p.streamError; out.State == "" {
 			out.State = "out of reach"
-			if p.lostAt.IsZero() && p.trouble == "" {
+			if p.lostAt.IsZero() && p.streamError == "" {
 				out.State = "connecting"
 			}
 		}

@@ -54,7 +54,7 @@ func (cborSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 			return next, ""
 		}
 		it.text(strings.ToValidUTF8(s, "\uFFFD"))
-		it.mended = len(it.s) != len(s) || it.s != s
+		it.repaired = len(it.s) != len(s) || it.s != s
 		return next, ""
 	case cborSimple:
 		return cborSimpleItem(b, i, next, n, it)
@@ -100,7 +100,7 @@ func cborTagged(b []byte, i int, tag uint64, it *item) (next int, why string) {
 	k := s.kindAt(b, i)
 	switch {
 	case tag == tagDateText && k == kindString:
-		if next, why = s.scalar(b, i, it); why == "" && !it.mended {
+		if next, why = s.scalar(b, i, it); why == "" && !it.repaired {
 			it.dateText(it.s)
 		}
 		return next, why
@@ -157,7 +157,7 @@ func cborFraction(b []byte, i int, tag uint64, it *item) (next int, ok bool) {
 		return next, it.binaryFraction(m, exp)
 	}
 	*it = item{kind: itemDecimal, big: m, exp: exp}
-	return next, m.BitLen() <= mostBits && exp <= mostExponent && exp >= -mostExponent
+	return next, m.BitLen() <= maxBits && exp <= maxExponent && exp >= -maxExponent
 }
 
 func (s cborSyntax) appendItem(dst []byte, it *item) []byte {

@@ -114,7 +114,7 @@ func (d *decoder) message(m *Message) bool {
 // payload reads Arguments and ArgumentsKw, and reports whether they are valid. d.at must point to Arguments.
 func (d *decoder) payload(m *Message, more *bool) bool {
 	at, state := d.at, d.state
-	if d.readPayload(m, more) || d.transparentPayload(m, more) || d.mendPayload(m, more, at, state) {
+	if d.readPayload(m, more) || d.transparentPayload(m, more) || d.repairPayload(m, more, at, state) {
 		return true
 	}
 	m.Payload, d.deep = Payload{}, d.why == whyDeep
@@ -201,7 +201,7 @@ func (d *decoder) readField(m *Message) bool {
 		start := d.at
 		if d.at, d.why = skipMap(d.syntax, d.b, d.at, MaxDepth); d.why != "" {
 			d.noteDeepDetails(m)
-			return d.mendDict(m, start)
+			return d.repairDict(m, start)
 		}
 		m.Dict = Dict{Format: d.format, Raw: d.b[start:d.at:d.at]}
 		return true

@@ -63,7 +63,7 @@ func (r *goReader) value(i, depth int) (v any, next int, why string) {
 			}
 			return r.value(next, depth-1)
 		}
-		if r.exact && why == "" && r.it.kind == itemBig && r.it.big.BitLen() <= mostBits {
+		if r.exact && why == "" && r.it.kind == itemBig && r.it.big.BitLen() <= maxBits {
 			return json.Number(r.it.digits()), next, ""
 		}
 		return r.it.goValue(), next, why

@@ -31,9 +31,9 @@ const (
 type item struct {
 	kind itemKind
 	// repaired is true if the input was a string with invalid UTF-8.
-	mended bool
-	n      uint64 // the value of itemBool, itemInt and itemUint
-	f      float64
+	repaired bool
+	n        uint64 // the value of itemBool, itemInt and itemUint
+	f        float64
 	// s is the value of itemText and itemBytes, and the original text of a date that arrived as text. It may alias the
 	// input.
 	s    string

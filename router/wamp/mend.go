@@ -5,7 +5,7 @@ package wamp
 
 // repairable reports whether the current error can be repaired: NaN or Infinity in JSON, and invalid UTF-8 or a non-string
 // key in the binary serializations.
-func (d *decoder) mendable() bool {
+func (d *decoder) repairable() bool {
 	if d.format != JSON {
 		return d.why == whyUTF8 || d.why == whyKey
 	}
@@ -18,7 +18,7 @@ func (d *decoder) mendable() bool {
 
 // repairFormat returns the serialization of a repaired part of the message. JSON becomes CBOR, because JSON cannot encode
 // NaN or Infinity.
-func (d *decoder) mendFormat() Format {
+func (d *decoder) repairFormat() Format {
 	if d.format == JSON {
 		return CBOR
 	}
@@ -27,15 +27,15 @@ func (d *decoder) mendFormat() Format {
 
 // repairPayload tries to repair Arguments and ArgumentsKw after readPayload has failed, and reports whether it succeeded. at
 // and state are the decoder's values at the start of Arguments.
-func (d *decoder) mendPayload(m *Message, more *bool, at, state int) bool {
-	if !d.mendable() {
+func (d *decoder) repairPayload(m *Message, more *bool, at, state int) bool {
+	if !d.repairable() {
 		return false
 	}
 	fault := *d
 	d.at, d.state, d.why = at, state, ""
-	p := Payload{Format: d.mendFormat()}
-	if p.Args, *more = d.mendPart(kindArray); *more {
-		p.Kwargs, *more = d.mendPart(kindMap)
+	p := Payload{Format: d.repairFormat()}
+	if p.Args, *more = d.repairPart(kindArray); *more {
+		p.Kwargs, *more = d.repairPart(kindMap)
 	}
 	if d.why != "" {
 		if d.why != whyDeep {
@@ -48,12 +48,12 @@ func (d *decoder) mendPayload(m *Message, more *bool, at, state int) bool {
 }
 
 // repairPart is like decoder.raw, but returns a repaired copy of the list or dictionary.
-func (d *decoder) mendPart(k kind) (raw []byte, more bool) {
+func (d *decoder) repairPart(k kind) (raw []byte, more bool) {
 	switch d.kindAt(d.b, d.at) {
 	case kindNull:
 		d.at, d.why = d.skip(d.b, d.at, 0)
 	case k:
-		raw = d.mend()
+		raw = d.repair()
 	default:
 		d.why = whyInvalid
 	}
@@ -64,9 +64,9 @@ func (d *decoder) mendPart(k kind) (raw []byte, more bool) {
 }
 
 // repair returns a repaired copy of the value at d.at, and advances past that value.
-func (d *decoder) mend() []byte {
+func (d *decoder) repair() []byte {
 	defer transcodings.Take(len(d.b) - d.at)()
-	c := newConverter(d.mendFormat(), d.format, d.b[d.at:])
+	c := newConverter(d.repairFormat(), d.format, d.b[d.at:])
 	next, why := c.value(0, MaxDepth)
 	d.at, d.why = d.at+next, why
 	return c.dst
@@ -74,17 +74,17 @@ func (d *decoder) mend() []byte {
 
 // repairDict tries to repair the options or details at the offset start after skipMap has failed, and reports whether it
 // succeeded. Their keys must be strings, since the router reads them.
-func (d *decoder) mendDict(m *Message, start int) bool {
-	if d.why == whyKey || !d.mendable() || d.kindAt(d.b, start) != kindMap {
+func (d *decoder) repairDict(m *Message, start int) bool {
+	if d.why == whyKey || !d.repairable() || d.kindAt(d.b, start) != kindMap {
 		return false
 	}
 	fault := *d
 	d.at = start
-	raw := d.mend()
+	raw := d.repair()
 	if d.why != "" {
 		d.at, d.why = fault.at, fault.why
 		return false
 	}
-	m.Dict = Dict{Format: d.mendFormat(), Raw: raw}
+	m.Dict = Dict{Format: d.repairFormat(), Raw: raw}
 	return true
 }

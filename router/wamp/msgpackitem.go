@@ -28,7 +28,7 @@ func (msgpackSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 			return next, why
 		}
 		if it.text(alias(b[start:next])); !utf8.ValidString(it.s) {
-			it.kind, it.mended = itemBytes, true
+			it.kind, it.repaired = itemBytes, true
 		}
 		return next, ""
 	case c == 0xc0:

@@ -10,10 +10,10 @@ import (
 const (
 	// maxDigits is the length of the longest number that is written in decimal. Longer numbers are written in hexadecimal,
 	// because Python refuses them in decimal, and the conversion takes more than linear time.
-	mostDigits = 4300
-	mostBits   = mostDigits * 3322 / 1000
+	maxDigits = 4300
+	maxBits   = maxDigits * 3322 / 1000
 	// maxExponent limits decimal exponents, so that sums of exponents and lengths fit into an int64.
-	mostExponent = 1e18
+	maxExponent = 1e18
 	// rangeDigits is the largest decimal exponent of a float64. Some JSON parsers fail at larger numbers.
 	rangeDigits = 308
 )
@@ -21,7 +21,7 @@ const (
 // digits formats a big integer or decimal exactly, as Python does. The result is a valid JSON number, unless it is so long
 // that it is hexadecimal.
 func (it *item) digits() string {
-	if it.big.BitLen() > mostBits {
+	if it.big.BitLen() > maxBits {
 		digits := new(big.Int).Abs(it.big).Text(16)
 		if it.big.Sign() < 0 {
 			return "-0x" + digits
@@ -59,12 +59,12 @@ func (it *item) digits() string {
 // jsonNumber reports whether a big integer or decimal is small enough for JSON parsers to accept it as a number.
 func (it *item) jsonNumber() bool {
 	bits := int64(it.big.BitLen())
-	return bits <= mostBits && bits*301/1000+it.exp < rangeDigits-1
+	return bits <= maxBits && bits*301/1000+it.exp < rangeDigits-1
 }
 
 // double returns a big integer or a decimal as a double; ok is false when that loses digits.
 func (it *item) double() (f float64, ok bool) {
-	if it.big.BitLen() > mostBits {
+	if it.big.BitLen() > maxBits {
 		return math.Inf(it.big.Sign()), false
 	}
 	digits := it.digits()
@@ -96,7 +96,7 @@ func (it *item) binaryFraction(m *big.Int, e int64) bool {
 			return true
 		}
 	}
-	if most := int64(m.BitLen()) + 64; e > most || e < -most || most > mostBits/4 {
+	if most := int64(m.BitLen()) + 64; e > most || e < -most || most > maxBits/4 {
 		return false
 	}
 	if e >= 0 {
@@ -120,7 +120,7 @@ func (it *item) number(s string) {
 		it.int(i)
 	} else if u, err := strconv.ParseUint(s, 10, 64); err == nil {
 		it.uint(u)
-	} else if len(s) > mostDigits {
+	} else if len(s) > maxDigits {
 		it.text(s)
 	} else if v, ok := new(big.Int).SetString(s, 10); ok {
 		it.integer(v)

@@ -10,7 +10,7 @@ import (
 )
 
 // transcodings limits how many large values are transcoded at once.
-var transcodings semaphore.Turns
+var transcodings semaphore.Semaphore
 
 // transcode converts the encoded value raw from one serialization to another.
 func transcode(to, from Format, raw []byte) ([]byte, error) {
@@ -97,7 +97,7 @@ func (c *converter) value(i, depth int) (next int, why string) {
 			c.dst = append(c.dst, c.b[i:next]...)
 		}
 		return c.value(next, depth-1)
-	case c.from == c.to && !c.it.mended:
+	case c.from == c.to && !c.it.repaired:
 		c.dst = append(c.dst, c.b[i:next]...)
 	case c.exceeds(c.it.s):
 		return i, whyBeyondLimit
@@ -134,16 +134,16 @@ func (c *converter) dict(i, depth int) (next int, why string) {
 	i, state, why := c.in.enter(c.b, i, kindMap)
 	start, body := c.begin(kindMap, state)
 	first := len(c.entries)
-	weedAt := manyEntries
+	dedupAt := manyEntries
 	for n := 0; why == ""; n++ {
 		var more bool
 		if i, state, more, why = c.in.step(c.b, i, state); !more || why != "" {
 			c.end(kindMap, start, body, n-c.dropRepeated(first))
 			break
 		}
-		if n == weedAt {
+		if n == dedupAt {
 			n -= c.dropRepeated(first)
-			weedAt = max(manyEntries, 2*n)
+			dedupAt = max(manyEntries, 2*n)
 		}
 		if n > 0 && c.to == JSON {
 			c.dst = append(c.dst, ',')

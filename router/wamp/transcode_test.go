@@ -27,7 +27,7 @@ func encoded(s string) []byte {
 
 // What each kind of value is in the other serializations: the table of docs/wamp.md.
 func TestValuesBetweenSerializations(t *testing.T) {
-	digits := strings.Repeat("7", mostDigits+1)
+	digits := strings.Repeat("7", maxDigits+1)
 	for _, c := range []struct {
 		what string
 		from Format

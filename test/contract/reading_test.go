@@ -63,16 +63,16 @@ func readingBacklog(t *testing.T, w *world) {
 		}
 	}
 	publish(1, 13)
-	w.awaitReading("half of the history", func(r view.Reading) bool { return r.Backlog == 10 && r.HistoryShare == 0.5 })
+	w.awaitReading("half of the history", func(r view.JobProgress) bool { return r.Backlog == 10 && r.HistoryShare == 0.5 })
 	publish(14, 30)
-	w.awaitReading("more than the history", func(r view.Reading) bool { return r.Backlog == 27 && r.Uncovered && r.LastGap.IsZero() })
+	w.awaitReading("more than the history", func(r view.JobProgress) bool { return r.Backlog == 27 && r.Uncovered && r.LastGap.IsZero() })
 	one.stop()
 	w.active("two", "reading", file)
-	w.awaitReading("a loss", func(r view.Reading) bool { return r.Backlog == 0 && !r.LastLoss.IsZero() })
+	w.awaitReading("a loss", func(r view.JobProgress) bool { return r.Backlog == 0 && !r.LastLoss.IsZero() })
 }
 
 // awaitReading waits until the first router reports a reading.
-func (w *world) awaitReading(what string, wanted func(view.Reading) bool) {
+func (w *world) awaitReading(what string, wanted func(view.JobProgress) bool) {
 	w.t.Helper()
 	eventually(w.t, "a reading with "+what, func() bool {
 		request, err := http.NewRequestWithContext(w.t.Context(), http.MethodGet, "http://"+w.replicas[0].Admin+"/v1/problems", http.NoBody)
@@ -82,6 +82,6 @@ func (w *world) awaitReading(what string, wanted func(view.Reading) bool) {
 		defer response.Body.Close()
 		var reported view.Problems
 		must(w.t, json.NewDecoder(response.Body).Decode(&reported))
-		return slices.ContainsFunc(reported.Readings, wanted)
+		return slices.ContainsFunc(reported.Jobs, wanted)
 	})
 }

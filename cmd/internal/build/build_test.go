@@ -12,9 +12,9 @@ func TestModuleVersion(t *testing.T) {
 		"(devel)":                              "dev",
 		"v1.2.3":                               "v1.2.3",
 		"v1.2.3-rc.1":                          "v1.2.3-rc.1",
-		"v0.0.0-20260102030405-0123456789ab":   source + "-dev-0123456789ab",
-		"v0.4.1-0.20260102030405-0123456789ab": source + "-dev-0123456789ab",
-		"v0.0.0-20260102030405-0123456789ab+dirty": source + "-dev-0123456789ab+dirty",
+		"v0.0.0-20260102030405-0123456789ab":   sourceVersion + "-dev-0123456789ab",
+		"v0.4.1-0.20260102030405-0123456789ab": sourceVersion + "-dev-0123456789ab",
+		"v0.0.0-20260102030405-0123456789ab+dirty": sourceVersion + "-dev-0123456789ab+dirty",
 	} {
 		if got := moduleVersion(module); got != want {
 			t.Errorf("module version %q: got %q, want %q", module, got, want)
@@ -28,7 +28,7 @@ func TestSourceHasTheVersionOfTheChart(t *testing.T) {
 		t.Fatal(err)
 	}
 	found := regexp.MustCompile(`(?m)^appVersion: "?([^"\n]+)`).FindSubmatch(chart)
-	if found == nil || "v"+string(found[1]) != source {
-		t.Errorf("source is %s, but Chart.yaml has %q", source, found)
+	if found == nil || "v"+string(found[1]) != sourceVersion {
+		t.Errorf("source is %s, but Chart.yaml has %q", sourceVersion, found)
 	}
 }

@@ -26,12 +26,12 @@ const (
 	DefaultAddress = "ws://localhost:8080/ws"
 	DefaultRealm   = "realm1"
 	// dialTimeout limits the time for connecting to a router and logging in.
-	admission = 15 * time.Second
+	dialTimeout = 15 * time.Second
 )
 
 // Target holds the routers and realm to connect to, and the identity to log in with. It contains no secrets, only the paths
 // of the files that hold them.
-type Place struct {
+type Target struct {
 	Addresses     []string `yaml:"addresses,omitempty" json:"addresses,omitempty"`
 	Realm         string   `yaml:"realm,omitempty" json:"realm,omitempty"`
 	Method        string   `yaml:"method,omitempty" json:"method,omitempty"`
@@ -54,7 +54,7 @@ type Place struct {
 var Methods = []string{"anonymous", "ticket", "wampcra", "scram", "cryptosign", "tls"}
 
 // Flags adds the connection and log-in flags to cmd and its subcommands, and binds them to p.
-func (p *Place) Flags(cmd *cobra.Command) {
+func (p *Target) Flags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringArrayVar(&p.Addresses, "address", nil, "address of a router: ws, wss, tcp, tcps or unix; several are separated by commas (default "+DefaultAddress+")")
 	f.StringVar(&p.Realm, "realm", "", "realm to join (default "+DefaultRealm+")")
@@ -67,7 +67,7 @@ func (p *Place) Flags(cmd *cobra.Command) {
 }
 
 // LoginFlags adds the flags for the authentication method and credentials to cmd and its subcommands, and binds them to p.
-func (p *Place) LoginFlags(cmd *cobra.Command) {
+func (p *Target) LoginFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringVar(&p.Method, "method", "", "authentication method: anonymous, ticket, wampcra, scram, cryptosign or tls")
 	f.StringVar(&p.AuthID, "authid", "", "identity to log in as")
@@ -78,7 +78,7 @@ func (p *Place) LoginFlags(cmd *cobra.Command) {
 }
 
 // WithDefaults returns a copy of p in which each unset field is filled in from the argument.
-func (p Place) Over(below Place) Place {
+func (p Target) WithDefaults(below Target) Target {
 	if len(p.Addresses) == 0 {
 		p.Addresses = below.Addresses
 	}
@@ -99,7 +99,7 @@ func (p Place) Over(below Place) Place {
 }
 
 // Config returns the client configuration for the target. It calls ask if a secret is needed and SecretFile is empty.
-func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error) {
+func (p *Target) Config(ask func() (string, error)) (cfg client.Config, err error) {
 	cfg = client.Config{Realm: p.Realm, Addresses: p.urls()}
 	if p.Serialization != "" {
 		if cfg.Serialization, err = wamp.ParseFormat(p.Serialization); err != nil {
@@ -115,7 +115,7 @@ func (p *Place) Config(ask func() (string, error)) (cfg client.Config, err error
 }
 
 // urls splits p.Addresses at commas, and returns each address as a URL for client.Config.
-func (p *Place) urls() (urls []string) {
+func (p *Target) urls() (urls []string) {
 	for _, address := range redact.Split(strings.Join(p.Addresses, ",")) {
 		if address = strings.TrimSpace(address); address != "" {
 			urls = append(urls, withScheme(address))
@@ -139,7 +139,7 @@ func withScheme(address string) string {
 
 // Dial connects and logs in within dialTimeout. It wraps any error in a clientcmd.UnreachableError.
 func Dial(cmd *cobra.Command, cfg client.Config) (*client.Client, error) {
-	ctx, cancel := context.WithTimeout(cmd.Context(), admission)
+	ctx, cancel := context.WithTimeout(cmd.Context(), dialTimeout)
 	defer cancel()
 	c, err := client.Dial(ctx, cfg)
 	if err != nil {
@@ -148,7 +148,7 @@ func Dial(cmd *cobra.Command, cfg client.Config) (*client.Client, error) {
 	return c, nil
 }
 
-func (p *Place) tls() (*tls.Config, error) {
+func (p *Target) tls() (*tls.Config, error) {
 	if p.CAFile+p.CertFile+p.KeyFile+p.ServerName == "" {
 		return nil, nil
 	}
@@ -178,7 +178,7 @@ func (p *Place) tls() (*tls.Config, error) {
 }
 
 // CheckAuthID returns an error if AuthID is set but Method is not, because the client would then join anonymously.
-func (p *Place) CheckAuthID() error {
+func (p *Target) CheckAuthID() error {
 	if p.Method == "" && p.AuthID != "" {
 		return errors.New("--authid needs a --method: " + strings.Join(Methods[1:], ", "))
 	}
@@ -187,7 +187,7 @@ func (p *Place) CheckAuthID() error {
 
 // Login returns the credentials for p.Method, or nil for an anonymous log-in. It calls ask if a secret is needed and
 // SecretFile is empty.
-func (p *Place) Login(ask func() (string, error)) (*client.Login, error) {
+func (p *Target) Login(ask func() (string, error)) (*client.Login, error) {
 	if err := p.CheckAuthID(); err != nil {
 		return nil, err
 	}
@@ -239,7 +239,7 @@ func (p *Place) Login(ask func() (string, error)) (*client.Login, error) {
 }
 
 // Secret returns the content of SecretFile, or the result of ask if SecretFile is empty.
-func (p *Place) Secret(ask func() (string, error)) (string, error) {
+func (p *Target) Secret(ask func() (string, error)) (string, error) {
 	if p.SecretFile != "" {
 		return readSecret(p.SecretFile)
 	}

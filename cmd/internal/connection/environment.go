@@ -12,9 +12,9 @@ import (
 
 // FromEnvironment returns the Target that the WAMP_* environment variables describe. The Python and JavaScript packages
 // wamp-service read the same variables for log-in and TLS.
-func FromEnvironment() (Place, error) {
-	p := Place{
-		Addresses:      listIn("WAMP_ADDRESS"),
+func FromEnvironment() (Target, error) {
+	p := Target{
+		Addresses:      listFromEnv("WAMP_ADDRESS"),
 		Realm:          os.Getenv("WAMP_REALM"),
 		Method:         os.Getenv("WAMP_AUTHMETHOD"),
 		AuthID:         os.Getenv("WAMP_AUTHID"),
@@ -23,7 +23,7 @@ func FromEnvironment() (Place, error) {
 		ServerName:     os.Getenv("WAMP_SERVER_NAME"),
 		CertFile:       os.Getenv("WAMP_CERT_FILE"),
 		KeyFile:        os.Getenv("WAMP_KEY_FILE"),
-		Admin:          listIn("WAMP_ADMIN"),
+		Admin:          listFromEnv("WAMP_ADMIN"),
 		AdminTokenFile: os.Getenv("WAMP_ADMIN_TOKEN_FILE"),
 	}
 	if p.Method == "wamp-scram" {
@@ -46,7 +46,7 @@ func FromEnvironment() (Place, error) {
 
 // WithoutLogin returns p, the settings from the environment, without its credentials, so that the log-in of the saved
 // context applies. The context's TLS settings belong to its log-in, so they override those of p too.
-func (p Place) WithoutLogin(saved *Place) Place {
+func (p Target) WithoutLogin(saved *Target) Target {
 	p.Method = ""
 	p.AuthID = ""
 	p.SecretFile = ""
@@ -60,18 +60,18 @@ func (p Place) WithoutLogin(saved *Place) Place {
 }
 
 // HasDisjointAddresses reports whether p and other both have addresses, and none in common.
-func (p *Place) IsApartFrom(other *Place) bool {
+func (p *Target) HasDisjointAddresses(other *Target) bool {
 	ours := p.urls()
 	theirs := other.urls()
 	common := slices.ContainsFunc(ours, func(url string) bool { return slices.Contains(theirs, url) })
 	return len(ours) > 0 && len(theirs) > 0 && !common
 }
 
-func listIn(variable string) []string {
+func listFromEnv(variable string) []string {
 	return redact.Fields(os.Getenv(variable))
 }
 
 // Files returns pointers to the fields that hold file paths.
-func (p *Place) Files() []*string {
+func (p *Target) Files() []*string {
 	return []*string{&p.SecretFile, &p.CAFile, &p.CertFile, &p.KeyFile, &p.AdminTokenFile}
 }

@@ -40,14 +40,14 @@ func readToken(file string) (string, error) {
 }
 
 // StdinIsTerminal reports whether standard input is a terminal, so that the user can be prompted for a secret.
-func Terminal(cmd *cobra.Command) bool {
+func StdinIsTerminal(cmd *cobra.Command) bool {
 	f, ok := cmd.InOrStdin().(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
 // PromptForSecret prompts for the secret of authID, without echo. It returns an error if standard input is not a terminal.
-func Typed(cmd *cobra.Command, authID string) (string, error) {
-	if !Terminal(cmd) {
+func PromptForSecret(cmd *cobra.Command, authID string) (string, error) {
+	if !StdinIsTerminal(cmd) {
 		return "", errors.New("there is no terminal to ask for the secret: write --secret-file FILE")
 	}
 	return Prompt(cmd, "Secret of "+authID+": ")

@@ -62,10 +62,10 @@ func (c *Calls) printEnded(cmd *cobra.Command, readers routers.Readers, realm, t
 	selects := func(group *view.CallGroup) bool {
 		return group.Cause.IsListed(c.failed, c.slow) && (realm == "" || group.Realm == realm) && strings.Contains(group.URI, text)
 	}
-	ended, omitted, trouble := readers.EndedCalls(cmd.Context(), selects, c.limit)
-	if len(trouble) > 0 && len(trouble) == len(readers) {
-		first := slices.MinFunc(slices.Collect(maps.Keys(trouble)), routers.CompareNames)
-		return fmt.Errorf("no router reports its failed and slow calls; %s: %s", first, trouble[first])
+	ended, omitted, failures := readers.EndedCalls(cmd.Context(), selects, c.limit)
+	if len(failures) > 0 && len(failures) == len(readers) {
+		first := slices.MinFunc(slices.Collect(maps.Keys(failures)), routers.CompareNames)
+		return fmt.Errorf("no router reports its failed and slow calls; %s: %s", first, failures[first])
 	}
-	return c.output.Print(cmd.OutOrStdout(), render.NewEndedCalls(ended, omitted, trouble, now))
+	return c.output.Print(cmd.OutOrStdout(), render.NewEndedCalls(ended, omitted, failures, now))
 }

@@ -19,7 +19,7 @@ func (c *Check) Flag(cmd *cobra.Command) {
 }
 
 // Err returns an error if --check is set and any of the clusters needs attention.
-func (c *Check) Verdict(all ...*render.Status) error {
+func (c *Check) Err(all ...*render.Status) error {
 	var names []string
 	for _, status := range all {
 		if bool(*c) && status.NeedsAttention {

@@ -39,19 +39,19 @@ func (e *Events) Print(cmd *cobra.Command, readers routers.Readers, realm, name 
 	if e.filter.Within < 0 {
 		return fmt.Errorf("--since %v: write a duration above 0", e.filter.Within)
 	}
-	answers, trouble := readers.Histories(cmd.Context())
-	if len(answers) == 0 && len(trouble) > 0 {
-		first := slices.MinFunc(slices.Collect(maps.Keys(trouble)), routers.CompareNames)
-		return fmt.Errorf("no router reports its history; %s: %s", first, trouble[first])
+	answers, failures := readers.Histories(cmd.Context())
+	if len(answers) == 0 && len(failures) > 0 {
+		first := slices.MinFunc(slices.Collect(maps.Keys(failures)), routers.CompareNames)
+		return fmt.Errorf("no router reports its history; %s: %s", first, failures[first])
 	}
 	e.filter.Realm = realm
 	e.filter.Name = name
-	events := render.NewEvents(answers, trouble, e.filter, now)
+	events := render.NewEvents(answers, failures, e.filter, now)
 	if name != "" && len(events.Items) == 0 {
 		answering := maps.Clone(readers)
 		maps.DeleteFunc(answering, func(router string, _ *routers.Reader) bool { return answers[router] == nil })
 		var served routers.Cluster
-		answering.Attach(cmd.Context(), &served)
+		answering.ReadDeclarations(cmd.Context(), &served)
 		events.ReferToServices(served.Services, e.filter)
 	}
 	return e.output.Print(cmd.OutOrStdout(), events)

@@ -54,7 +54,7 @@ func (p *Pattern) Match() (v1alpha1.MatchPolicy, error) {
 // empty realm or match selects any.
 func Callees(ctx context.Context, c *routers.Cluster, readers routers.Readers, realm, name string, match v1alpha1.MatchPolicy, now time.Time) (*render.Callees, error) {
 	readers.Find(ctx, c, name)
-	key, notFound := render.Choose(c, realm, name, match)
+	key, notFound := render.FindProcedure(c, realm, name, match)
 	if notFound == nil {
 		return calleesOf(ctx, c, readers, key, now), nil
 	}
@@ -96,10 +96,10 @@ func addAuthRoles(ctx context.Context, c *routers.Cluster, readers routers.Reade
 func calleesOf(ctx context.Context, c *routers.Cluster, readers routers.Readers, key view.ProcedureKey, now time.Time) *render.Callees {
 	callees := render.NewCallees(c, key, readers.Callees(ctx, c, key), now)
 	if shares := render.TrafficOf(c, key); len(shares) > 0 {
-		figures, trouble := readers.Figures(ctx, &key)
+		figures, failures := readers.Figures(ctx, &key)
 		callees.Traffic = render.NewTraffic(shares, figures)
-		for _, router := range slices.Sorted(maps.Keys(trouble)) {
-			callees.Notes = append(callees.Notes, fmt.Sprintf("The calls at %s are missing: %s.", router, trouble[router]))
+		for _, router := range slices.Sorted(maps.Keys(failures)) {
+			callees.Notes = append(callees.Notes, fmt.Sprintf("The calls at %s are missing: %s.", router, failures[router]))
 		}
 	}
 	return callees

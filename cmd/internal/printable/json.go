@@ -12,17 +12,17 @@ import (
 // could reverse or hide nearby text in a log or terminal. The decoded JSON value does not change.
 type JSON struct{ To io.Writer }
 
-func unseen(r rune) bool { return r >= 0x7f && !unicode.IsPrint(r) }
+func needsEscape(r rune) bool { return r >= 0x7f && !unicode.IsPrint(r) }
 
 // Write implements io.Writer.
 func (v JSON) Write(line []byte) (int, error) {
-	if !bytes.ContainsFunc(line, unseen) {
+	if !bytes.ContainsFunc(line, needsEscape) {
 		return v.To.Write(line)
 	}
 	out := make([]byte, 0, len(line)+16)
 	for _, r := range string(line) {
 		switch {
-		case !unseen(r):
+		case !needsEscape(r):
 			out = utf8.AppendRune(out, r)
 		case r > 0xffff: // needs a surrogate pair (RFC 8259, section 7)
 			r -= 0x10000

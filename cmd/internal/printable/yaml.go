@@ -18,7 +18,7 @@ func YAML(value any) ([]byte, error) {
 	escaped := make([]byte, 0, len(text))
 	for _, r := range string(text) {
 		// YAML accepts characters above U+FFFF unescaped, and rejects escaped surrogate pairs.
-		if unseen(r) && r <= 0xffff {
+		if needsEscape(r) && r <= 0xffff {
 			escaped = fmt.Appendf(escaped, `\u%04x`, r)
 		} else {
 			escaped = utf8.AppendRune(escaped, r)

@@ -30,8 +30,8 @@ type Callees struct {
 	Term uint64 `json:"term,omitempty"`
 	// RotationOwner is the router that picks the callee for each round-robin call. It is empty if there is no such router,
 	// or if that router did not respond.
-	Dealer string   `json:"dealer,omitempty"`
-	Items  []Callee `json:"items"`
+	RotationOwner string   `json:"dealer,omitempty"`
+	Items         []Callee `json:"items"`
 	// Traffic holds call statistics for each entry of the declaration's spec.traffic.
 	Traffic []TrafficEntry `json:"traffic,omitempty"`
 	Notes   []string       `json:"notes,omitempty"`
@@ -41,7 +41,7 @@ type Callees struct {
 
 // Callee is one row of the "callees" command's table.
 type Callee struct {
-	Place    int    `json:"place"`
+	Position int    `json:"place"`
 	Replica  string `json:"replica"`
 	Session  uint64 `json:"session"`
 	AuthID   string `json:"authid,omitempty"`
@@ -61,16 +61,16 @@ type Callee struct {
 
 // FindProcedure returns the key of the registered or declared procedure with this URI. An empty realm or match selects any.
 // It returns an error unless exactly one procedure matches.
-func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (view.ProcedureKey, error) {
+func FindProcedure(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (view.ProcedureKey, error) {
 	var fit, alike []string
 	var key view.ProcedureKey
 	for _, p := range NewProcedures(c, Filter{}).Items {
 		if p.URI == uri && (realm == "" || p.Realm == realm) && (match == "" || p.Match == match) {
-			fit = append(fit, fmt.Sprintf("--realm %s --pattern %s", clean(p.Realm), p.Match))
+			fit = append(fit, fmt.Sprintf("--realm %s --pattern %s", sanitize(p.Realm), p.Match))
 			key = view.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 		}
 		if strings.Contains(p.URI, uri) || p.Match == v1alpha1.MatchPrefix && strings.HasPrefix(uri, p.URI) {
-			alike = append(alike, fmt.Sprintf("%s (%s, %s)", clean(p.URI), clean(p.Realm), p.Match))
+			alike = append(alike, fmt.Sprintf("%s (%s, %s)", sanitize(p.URI), sanitize(p.Realm), p.Match))
 		}
 	}
 	switch len(fit) {
@@ -83,7 +83,7 @@ func Choose(c *routers.Cluster, realm, uri string, match v1alpha1.MatchPolicy) (
 		}
 		text := fmt.Sprintf("%s is neither registered nor declared %s", uri, where)
 		if len(alike) > 0 {
-			return key, fmt.Errorf("%s; similar procedures: %s", text, some(alike, 5))
+			return key, fmt.Errorf("%s; similar procedures: %s", text, joinAtMost(alike, 5))
 		}
 		if c.Standalone() {
 			return key, fmt.Errorf("%s: list the procedures with wamp procedures", text)
@@ -102,7 +102,7 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 		Term: live.Term, Items: []Callee{}, now: now,
 	}
 	for _, note := range p.Notes {
-		if declared != nil && note != p.ejections() && !c.Standalone() {
+		if declared != nil && note != p.ejectedNote() && !c.Standalone() {
 			out.Notes = append(out.Notes, fmt.Sprintf("Note: %s. See kubectl wamp explain %s -n %s.", note, declared.Name, declared.Namespace))
 		}
 	}
@@ -119,7 +119,7 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 	lastTurn := uint64(0)
 	for replica, d := range details {
 		if d.Deals {
-			out.Dealer, lastTurn = replica, d.LastTurn
+			out.RotationOwner, lastTurn = replica, d.LastTurn
 		}
 	}
 	if p.Ejected > 0 {
@@ -139,7 +139,7 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 	for i, callee := range live.Callees {
 		who := sessions[callee.Session]
 		item := Callee{
-			Place: i + 1, Replica: callee.Replica, Session: callee.Session, AuthID: who.AuthID, AuthRole: who.AuthRole,
+			Position: i + 1, Replica: callee.Replica, Session: callee.Session, AuthID: who.AuthID, AuthRole: who.AuthRole,
 			Registered: time.UnixMicro(int64(callee.Stamp)), Instance: callee.Instance, Address: callee.Address,
 			Calls: view.RoleOfCallee(&callee, live.Invoke, active.Stamp),
 		}
@@ -160,7 +160,7 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 			item.Calls = "when least busy"
 		case selection == v1alpha1.SelectLocalFirst:
 			item.Calls = "callers at " + callee.Replica
-		case live.Invoke == v1alpha1.InvokeRoundRobin && out.Dealer != "" && i == next && !ownRotation && !divided:
+		case live.Invoke == v1alpha1.InvokeRoundRobin && out.RotationOwner != "" && i == next && !ownRotation && !divided:
 			item.Calls = "next"
 		case live.Invoke == v1alpha1.InvokeRoundRobin:
 			item.Calls = "in turn"
@@ -174,7 +174,7 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 		case selection != "": // no note: the CALLS column shows the selection rule
 		case ownRotation:
 			out.Notes = append(out.Notes, "Each router rotates by itself (rotation: Replica): no callee is next for the whole cluster.")
-		case out.Dealer == "":
+		case out.RotationOwner == "":
 			out.Notes = append(out.Notes, "No router reports that it owns the rotation: the next callee is not known.")
 		}
 	}
@@ -205,10 +205,10 @@ func selectionOf(declared *v1alpha1.WampProcedure) v1alpha1.SelectionRule {
 // nextTurn returns the index of the callee that gets the next round-robin call. last is the stamp (registration order
 // number) of the previous call's callee. The rotation wraps around, and skips unhealthy callees, such as ejected ones.
 func nextTurn(callees []v1alpha1.RouterCalleeState, last uint64) int {
-	takes := func(c v1alpha1.RouterCalleeState) bool { return view.IsHealthy(&c) }
-	at := slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp > last && takes(c) })
+	isHealthy := func(c v1alpha1.RouterCalleeState) bool { return view.IsHealthy(&c) }
+	at := slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp > last && isHealthy(c) })
 	if at < 0 {
-		at = slices.IndexFunc(callees, takes)
+		at = slices.IndexFunc(callees, isHealthy)
 	}
 	return max(at, 0)
 }
@@ -221,7 +221,7 @@ func (c *Callees) Write(w io.Writer) error {
 		var rows [][]string
 		for _, one := range c.Items {
 			rows = append(rows, []string{
-				fmt.Sprint(one.Place), one.Replica, fmt.Sprint(one.Session), one.AuthID, one.AuthRole, ago(c.now, one.Registered), one.Calls,
+				fmt.Sprint(one.Position), one.Replica, fmt.Sprint(one.Session), one.AuthID, one.AuthRole, ago(c.now, one.Registered), one.Calls,
 				cmp.Or(one.Instance, one.Address),
 			})
 		}
@@ -243,10 +243,10 @@ func (c *Callees) Write(w io.Writer) error {
 
 func (c *Callees) writeTitle(w io.Writer) {
 	if c.Match == "" {
-		fmt.Fprintf(w, "WampService %s in realm %s: %s, %s\n", c.Declared, clean(c.Realm), c.Policy, plural(len(c.Items), "instance"))
+		fmt.Fprintf(w, "WampService %s in realm %s: %s, %s\n", c.Declared, sanitize(c.Realm), c.Policy, plural(len(c.Items), "instance"))
 		return
 	}
-	fmt.Fprintf(w, "%s (%s) in realm %s: %s, %s", clean(c.URI), c.Match, clean(c.Realm), c.Policy, plural(len(c.Items), "callee"))
+	fmt.Fprintf(w, "%s (%s) in realm %s: %s, %s", sanitize(c.URI), c.Match, sanitize(c.Realm), c.Policy, plural(len(c.Items), "callee"))
 	switch {
 	case c.Service != "":
 		fmt.Fprintf(w, ", declared by WampService %s", c.Declared)
@@ -255,8 +255,8 @@ func (c *Callees) writeTitle(w io.Writer) {
 	default:
 		fmt.Fprint(w, ", not declared")
 	}
-	if c.Dealer != "" {
-		fmt.Fprintf(w, "; %s owns the rotation", c.Dealer)
+	if c.RotationOwner != "" {
+		fmt.Fprintf(w, "; %s owns the rotation", c.RotationOwner)
 	}
 	fmt.Fprintln(w)
 }

@@ -18,10 +18,10 @@ type Calls struct {
 }
 
 // NewCalls builds the list of open calls. failures maps each router that did not respond to its error.
-func NewCalls(calls []routers.OpenCall, omitted int, trouble map[string]string) *Calls {
+func NewCalls(calls []routers.OpenCall, omitted int, failures map[string]string) *Calls {
 	out := &Calls{Items: append([]routers.OpenCall{}, calls...), Omitted: omitted}
-	for _, router := range slices.Sorted(maps.Keys(trouble)) {
-		out.Notes = append(out.Notes, fmt.Sprintf("The calls of callers at %s are missing, and those at its callees are shown as waiting: %s.", router, trouble[router]))
+	for _, router := range slices.Sorted(maps.Keys(failures)) {
+		out.Notes = append(out.Notes, fmt.Sprintf("The calls of callers at %s are missing, and those at its callees are shown as waiting: %s.", router, failures[router]))
 	}
 	return out
 }

@@ -47,7 +47,7 @@ func TestStandaloneRoutersAreReadyWhileAllListsChange(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer source.Close()
-			c, _, err := source.Look(t.Context(), routers.Everything)
+			c, _, err := source.ReadCluster(t.Context(), routers.Everything)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -31,21 +31,21 @@ type ClusterLine struct {
 	Realms        int32       `json:"realms"`
 	Procedures    int32       `json:"procedures"`
 	Conditions    []Condition `json:"conditions,omitempty"`
-	Age           time.Time   `json:"created"`
+	Created       time.Time   `json:"created"`
 
 	message string
 }
 
 // NewClusters builds the overview of items, in the given order. operatorLastSeen maps a namespace to the time at which an
 // operator was last active there, or to the zero time if an operator is active now.
-func NewClusters(items []v1alpha1.WampCluster, unattended map[string]time.Time, now time.Time) *Clusters {
+func NewClusters(items []v1alpha1.WampCluster, operatorLastSeen map[string]time.Time, now time.Time) *Clusters {
 	out := &Clusters{Items: []ClusterLine{}, now: now}
 	for i := range items {
 		c := &items[i]
 		line := ClusterLine{
 			Namespace: c.Namespace, Name: c.Name, Ready: isReady(c.Status.Conditions, c.Generation), Replicas: 3,
 			ReadyReplicas: c.Status.ReadyReplicas, Realms: c.Status.Realms, Procedures: c.Status.Procedures,
-			Conditions: notGood(c.Status.Conditions), Age: c.CreationTimestamp.Time,
+			Conditions: unhealthyConditions(c.Status.Conditions), Created: c.CreationTimestamp.Time,
 		}
 		if c.Spec.Replicas != nil {
 			line.Replicas = *c.Spec.Replicas
@@ -55,8 +55,8 @@ func NewClusters(items []v1alpha1.WampCluster, unattended map[string]time.Time, 
 		}
 		out.Items = append(out.Items, line)
 	}
-	for _, namespace := range slices.Sorted(maps.Keys(unattended)) {
-		if last := unattended[namespace]; !last.IsZero() {
+	for _, namespace := range slices.Sorted(maps.Keys(operatorLastSeen)) {
+		if last := operatorLastSeen[namespace]; !last.IsZero() {
 			out.Notes = append(out.Notes, fmt.Sprintf("No operator has been active in namespace %s for %s: the status above is that old. "+
 				"For the current state see kubectl wamp status CLUSTER -n %s.", namespace, ago(now, last), namespace))
 		}
@@ -74,7 +74,7 @@ func (c *Clusters) Write(w io.Writer) error {
 		}
 		rows = append(rows, []string{
 			l.Namespace, l.Name, ready, fmt.Sprintf("%d/%d", l.ReadyReplicas, l.Replicas), fmt.Sprint(l.Realms), fmt.Sprint(l.Procedures),
-			ago(c.now, l.Age), l.message,
+			ago(c.now, l.Created), l.message,
 		})
 	}
 	if err := table(w, []string{"NAMESPACE", "CLUSTER", "READY", "ROUTERS", "REALMS", "PROCEDURES", "AGE", "MESSAGE"}, rows); err != nil {

@@ -21,7 +21,7 @@ type Condition struct {
 
 // conditionOrder lists the condition types in the order in which a user should fix them: later conditions depend on earlier
 // ones.
-var order = []string{
+var conditionOrder = []string{
 	v1alpha1.ConditionStalled, v1alpha1.ConditionAccepted, v1alpha1.ConditionResolvedRefs, v1alpha1.ConditionAvailable,
 	v1alpha1.ConditionConsistent, v1alpha1.ConditionProgrammed, v1alpha1.ConditionProgressing, v1alpha1.ConditionRedundant,
 	v1alpha1.ConditionResourcesSufficient, v1alpha1.ConditionReady,
@@ -29,22 +29,22 @@ var order = []string{
 
 // unhealthyConditions returns the conditions that indicate a problem, sorted by conditionOrder. It omits a condition that
 // repeats the message of an earlier one, as Ready does.
-func notGood(all []metav1.Condition) []Condition {
+func unhealthyConditions(all []metav1.Condition) []Condition {
 	var out []Condition
-	said := map[string]bool{}
-	for _, kind := range order {
+	seen := map[string]bool{}
+	for _, kind := range conditionOrder {
 		c := meta.FindStatusCondition(all, kind)
-		if c == nil || c.Status == wanted(kind) || said[c.Message] {
+		if c == nil || c.Status == healthyStatus(kind) || seen[c.Message] {
 			continue
 		}
-		said[c.Message] = true
+		seen[c.Message] = true
 		out = append(out, Condition{Type: c.Type, Status: string(c.Status), Reason: c.Reason, Since: c.LastTransitionTime.Time, Message: c.Message})
 	}
 	return out
 }
 
 // healthyStatus returns the status that a condition of this type has on a healthy resource.
-func wanted(kind string) metav1.ConditionStatus {
+func healthyStatus(kind string) metav1.ConditionStatus {
 	if kind == v1alpha1.ConditionStalled || kind == v1alpha1.ConditionProgressing {
 		return metav1.ConditionFalse
 	}
@@ -58,7 +58,7 @@ func isReady(all []metav1.Condition, generation int64) bool {
 }
 
 // format returns a line with the condition's type, status, reason and age, followed by its indented message.
-func (c *Condition) write(now time.Time) string {
+func (c *Condition) format(now time.Time) string {
 	head := c.Type + "=" + c.Status + " (" + c.Reason + ")"
 	if since := ago(now, c.Since); since != "" {
 		head += " for " + since

@@ -24,10 +24,10 @@ type EndedCalls struct {
 }
 
 // NewEndedCalls builds the list of failed or slow calls. failures maps each router that did not respond to its error.
-func NewEndedCalls(ended *view.EndedCalls, omitted int, trouble map[string]string, now time.Time) *EndedCalls {
+func NewEndedCalls(ended *view.EndedCalls, omitted int, failures map[string]string, now time.Time) *EndedCalls {
 	out := &EndedCalls{Items: ended.Groups, Omitted: omitted, Totals: ended.Totals, now: now}
-	for _, router := range slices.SortedFunc(maps.Keys(trouble), routers.CompareNames) {
-		out.Notes = append(out.Notes, fmt.Sprintf("The calls of callers at %s are missing: %s.", router, trouble[router]))
+	for _, router := range slices.SortedFunc(maps.Keys(failures), routers.CompareNames) {
+		out.Notes = append(out.Notes, fmt.Sprintf("The calls of callers at %s are missing: %s.", router, failures[router]))
 	}
 	return out
 }

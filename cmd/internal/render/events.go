@@ -52,7 +52,7 @@ func (f *EventFilter) selects(incident *incidents.Incident, now time.Time) bool 
 
 // NewEvents merges the routers' histories into one list of incidents. failures maps each router that did not respond to its
 // error.
-func NewEvents(answers map[string]*incidents.History, trouble map[string]string, filter EventFilter, now time.Time) *Events {
+func NewEvents(answers map[string]*incidents.History, failures map[string]string, filter EventFilter, now time.Time) *Events {
 	histories := slices.Collect(maps.Values(answers))
 	out := &Events{Since: incidents.Since(histories), Items: []incidents.Incident{}, details: filter.Details, now: now}
 	for _, incident := range slices.Backward(incidents.Merge(histories)) {
@@ -60,8 +60,8 @@ func NewEvents(answers map[string]*incidents.History, trouble map[string]string,
 			out.Items = append(out.Items, incident)
 		}
 	}
-	for _, router := range slices.SortedFunc(maps.Keys(trouble), routers.CompareNames) {
-		out.Notes = append(out.Notes, fmt.Sprintf("What the callers at %s noticed is missing: %s.", router, trouble[router]))
+	for _, router := range slices.SortedFunc(maps.Keys(failures), routers.CompareNames) {
+		out.Notes = append(out.Notes, fmt.Sprintf("What the callers at %s noticed is missing: %s.", router, failures[router]))
 	}
 	return out
 }

@@ -34,20 +34,20 @@ type Explanation struct {
 // Step is one check in the output of the "explain" command.
 type Step struct {
 	// Requirement says briefly what is checked, such as "the WampCluster exists".
-	What string `json:"what"`
+	Requirement string `json:"what"`
 	// Result says whether the check passed: "yes", "no" or "unknown".
-	Holds string `json:"holds"`
-	Says  string `json:"says"`
+	Result  string `json:"holds"`
+	Message string `json:"says"`
 }
 
 // NewExplanation builds the checklist for a WampProcedure. clusterErr is the error from reading its WampCluster, or nil.
-func NewExplanation(p *v1alpha1.WampProcedure, c *routers.Cluster, missing error) *Explanation {
+func NewExplanation(p *v1alpha1.WampProcedure, c *routers.Cluster, clusterErr error) *Explanation {
 	e := &Explanation{
 		Namespace: p.Namespace, Name: p.Name, Realm: p.Spec.Realm, URI: p.Spec.URI,
 		Ready: isReady(p.Status.Conditions, p.Generation),
 	}
-	if e.declared(p, c, missing) {
-		e.callees(p, c)
+	if e.addDeclarationSteps(p, c, clusterErr) {
+		e.addCalleeSteps(p, c)
 		if accepted(p) {
 			e.Calls = callSettings(c, p.Spec.Realm, []string{p.Spec.URI})
 		}
@@ -57,25 +57,25 @@ func NewExplanation(p *v1alpha1.WampProcedure, c *routers.Cluster, missing error
 
 // addDeclarationSteps adds the checks that the WampCluster and WampRealm are Ready, that p is accepted, and that the routers
 // have loaded p. It reports whether the WampCluster could be read.
-func (e *Explanation) declared(p *v1alpha1.WampProcedure, c *routers.Cluster, missing error) bool {
-	if missing != nil {
-		e.add("the WampCluster exists", "no", missing.Error()+".")
+func (e *Explanation) addDeclarationSteps(p *v1alpha1.WampProcedure, c *routers.Cluster, clusterErr error) bool {
+	if clusterErr != nil {
+		e.add("the WampCluster exists", "no", clusterErr.Error()+".")
 		return false
 	}
-	e.condition("WampCluster "+c.Object.Namespace+"/"+c.Object.Name+" is Ready", c.Object.Status.Conditions, v1alpha1.ConditionReady, c.Object.Generation)
-	e.realm(p, c)
-	e.condition("the declaration is accepted", p.Status.Conditions, v1alpha1.ConditionAccepted, p.Generation)
-	e.served(p, c)
+	e.addConditionStep("WampCluster "+c.Object.Namespace+"/"+c.Object.Name+" is Ready", c.Object.Status.Conditions, v1alpha1.ConditionReady, c.Object.Generation)
+	e.addRealmStep(p, c)
+	e.addConditionStep("the declaration is accepted", p.Status.Conditions, v1alpha1.ConditionAccepted, p.Generation)
+	e.addServedStep(p, c)
 	return true
 }
 
 func (e *Explanation) kind() string { return cmp.Or(e.Kind, v1alpha1.KindWampProcedure) }
 
-func (e *Explanation) add(what, holds, says string) {
-	e.Steps = append(e.Steps, Step{What: what, Holds: holds, Says: says})
+func (e *Explanation) add(what, holds, message string) {
+	e.Steps = append(e.Steps, Step{Requirement: what, Result: holds, Message: message})
 }
 
-func (e *Explanation) condition(what string, all []metav1.Condition, kind string, generation int64) {
+func (e *Explanation) addConditionStep(what string, all []metav1.Condition, kind string, generation int64) {
 	switch condition := meta.FindStatusCondition(all, kind); {
 	case condition == nil || condition.ObservedGeneration < generation:
 		e.add(what, "unknown", "The operator has not processed it yet: check with kubectl wamp version that it is running.")
@@ -88,7 +88,7 @@ func (e *Explanation) condition(what string, all []metav1.Condition, kind string
 	}
 }
 
-func (e *Explanation) realm(p *v1alpha1.WampProcedure, c *routers.Cluster) {
+func (e *Explanation) addRealmStep(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 	var found *v1alpha1.WampRealm
 	for i := range c.Realms {
 		r := &c.Realms[i]
@@ -97,22 +97,22 @@ func (e *Explanation) realm(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 		}
 	}
 	if found == nil {
-		says := fmt.Sprintf("No WampRealm of WampCluster %s/%s has spec.realm %q: create one, or delete the %s and recreate it with another spec.realm.",
+		message := fmt.Sprintf("No WampRealm of WampCluster %s/%s has spec.realm %q: create one, or delete the %s and recreate it with another spec.realm.",
 			c.Object.Namespace, c.Object.Name, p.Spec.Realm, e.kind())
-		if c.Partial != "" {
-			says += " (" + c.Partial + ".)"
+		if c.IncompleteReason != "" {
+			message += " (" + c.IncompleteReason + ".)"
 		}
-		e.add("realm "+p.Spec.Realm+" is declared", "no", says)
+		e.add("realm "+p.Spec.Realm+" is declared", "no", message)
 		return
 	}
-	e.condition("WampRealm "+found.Namespace+"/"+found.Name+" is Ready", found.Status.Conditions, v1alpha1.ConditionReady, found.Generation)
+	e.addConditionStep("WampRealm "+found.Namespace+"/"+found.Name+" is Ready", found.Status.Conditions, v1alpha1.ConditionReady, found.Generation)
 }
 
 // addServedStep adds the check that all routers have loaded the latest snapshot.
-func (e *Explanation) served(p *v1alpha1.WampProcedure, c *routers.Cluster) {
+func (e *Explanation) addServedStep(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 	const what = "the routers serve it"
 	if len(c.States) == 0 {
-		e.condition(what, p.Status.Conditions, v1alpha1.ConditionProgrammed, p.Generation)
+		e.addConditionStep(what, p.Status.Conditions, v1alpha1.ConditionProgrammed, p.Generation)
 		return
 	}
 	var behind, refused []string
@@ -134,39 +134,39 @@ func (e *Explanation) served(p *v1alpha1.WampProcedure, c *routers.Cluster) {
 	case meta.IsStatusConditionTrue(p.Status.Conditions, v1alpha1.ConditionProgrammed):
 		e.add(what, "yes", fmt.Sprintf("%s of %d responded, all with the latest snapshot.", plural(len(c.States), "router"), len(c.Pods)))
 	default:
-		e.condition(what, p.Status.Conditions, v1alpha1.ConditionProgrammed, p.Generation)
+		e.addConditionStep(what, p.Status.Conditions, v1alpha1.ConditionProgrammed, p.Generation)
 	}
 }
 
-func (e *Explanation) callees(p *v1alpha1.WampProcedure, c *routers.Cluster) {
-	if e.scaledToZero(p.Status.Conditions) {
+func (e *Explanation) addCalleeSteps(p *v1alpha1.WampProcedure, c *routers.Cluster) {
+	if e.addScaledToZeroStep(p.Status.Conditions) {
 		return
 	}
 	if len(c.States) == 0 {
-		e.condition("it has a callee", p.Status.Conditions, v1alpha1.ConditionAvailable, p.Generation)
+		e.addConditionStep("it has a callee", p.Status.Conditions, v1alpha1.ConditionAvailable, p.Generation)
 		return
 	}
 	live := c.Registered()[view.ProcedureKeyOf(p)]
 	if len(live.Callees) == 0 {
-		says := fmt.Sprintf("No callee has registered %s in realm %s: start the callee, and check in its log that it joins this realm and that its REGISTER succeeds.", p.Spec.URI, p.Spec.Realm)
-		if near := elsewhere(c, p); near != "" {
-			says += " " + near
+		message := fmt.Sprintf("No callee has registered %s in realm %s: start the callee, and check in its log that it joins this realm and that its REGISTER succeeds.", p.Spec.URI, p.Spec.Realm)
+		if near := similarRegistrations(c, p); near != "" {
+			message += " " + near
 		}
-		e.add("it has a callee", "no", says)
+		e.add("it has a callee", "no", message)
 		return
 	}
-	e.condition("it has a callee, with the declared policy", p.Status.Conditions, v1alpha1.ConditionAvailable, p.Generation)
-	if last := &e.Steps[len(e.Steps)-1]; last.Holds == "yes" {
-		last.Says = fmt.Sprintf("%s, %s, active: %s.", plural(len(live.Callees), "callee"), live.Invoke, active(live))
+	e.addConditionStep("it has a callee, with the declared policy", p.Status.Conditions, v1alpha1.ConditionAvailable, p.Generation)
+	if last := &e.Steps[len(e.Steps)-1]; last.Result == "yes" {
+		last.Message = fmt.Sprintf("%s, %s, active: %s.", plural(len(live.Callees), "callee"), live.Invoke, activeCallee(live))
 	}
 	if redundant := meta.FindStatusCondition(p.Status.Conditions, v1alpha1.ConditionRedundant); redundant != nil {
-		e.condition("it has its standbys", p.Status.Conditions, v1alpha1.ConditionRedundant, p.Generation)
+		e.addConditionStep("it has its standbys", p.Status.Conditions, v1alpha1.ConditionRedundant, p.Generation)
 	}
 }
 
 // similarRegistrations returns a sentence that lists the registrations of p's URI in another realm or with another match
 // policy, or "" if there are none.
-func elsewhere(c *routers.Cluster, p *v1alpha1.WampProcedure) string {
+func similarRegistrations(c *routers.Cluster, p *v1alpha1.WampProcedure) string {
 	var near []string
 	for key := range c.Registered() {
 		if key.URI == p.Spec.URI {
@@ -177,7 +177,7 @@ func elsewhere(c *routers.Cluster, p *v1alpha1.WampProcedure) string {
 		return ""
 	}
 	slices.Sort(near)
-	return "Registered instead: " + some(near, 3) + "."
+	return "Registered instead: " + joinAtMost(near, 3) + "."
 }
 
 // Write prints the checklist and the call settings as text.
@@ -186,11 +186,11 @@ func (e *Explanation) Write(w io.Writer) error {
 	if !e.Ready {
 		state = "is not Ready"
 	}
-	fmt.Fprintf(w, "%s %s/%s %s: %s in realm %s\n\n", e.kind(), e.Namespace, e.Name, state, clean(e.URI), clean(e.Realm))
+	fmt.Fprintf(w, "%s %s/%s %s: %s in realm %s\n\n", e.kind(), e.Namespace, e.Name, state, sanitize(e.URI), sanitize(e.Realm))
 	for _, s := range e.Steps {
-		mark := map[string]string{"yes": "  yes  ", "no": "  NO   ", "unknown": "  ?    "}[s.Holds]
-		fmt.Fprintln(w, mark+s.What)
-		fmt.Fprint(w, wrapped("       ", s.Says))
+		mark := map[string]string{"yes": "  yes  ", "no": "  NO   ", "unknown": "  ?    "}[s.Result]
+		fmt.Fprintln(w, mark+s.Requirement)
+		fmt.Fprint(w, wrapped("       ", s.Message))
 	}
 	fmt.Fprint(w, describeCalls(e.Calls))
 	return nil

@@ -45,7 +45,7 @@ func callSettings(c *routers.Cluster, realm string, uris []string) []CallSetting
 	var groups []CallSettings
 	positions := map[callsettings.Settings]int{}
 	for _, uri := range uris {
-		settings := declared.Lookup(uri, registered.serving(uri))
+		settings := declared.Lookup(uri, registered.lookup(uri))
 		settings.Hold = declared.Lookup(uri, nil).Hold
 		_, known := positions[settings]
 		if !known {
@@ -104,7 +104,7 @@ func registrationsOf(c *routers.Cluster, realm string) *registrations {
 }
 
 // lookup returns the registration to which a call of uri is routed, or nil.
-func (r *registrations) serving(uri string) *callsettings.Name {
+func (r *registrations) lookup(uri string) *callsettings.Name {
 	best, _ := r.patterns.Best(uri)
 	return cmp.Or(r.exact[uri], best)
 }
@@ -116,7 +116,7 @@ func describeCalls(groups []CallSettings) string {
 	var text strings.Builder
 	text.WriteString("\nSettings of calls:\n")
 	for i := range groups[:min(len(groups), maxCallGroups)] {
-		fmt.Fprintf(&text, "  %s\n       %s\n", clean(some(groups[i].URIs, 3)), &groups[i])
+		fmt.Fprintf(&text, "  %s\n       %s\n", sanitize(joinAtMost(groups[i].URIs, 3)), &groups[i])
 	}
 	if len(groups) > maxCallGroups {
 		fmt.Fprintf(&text, "  and %d more; -o yaml lists all\n", len(groups)-maxCallGroups)

@@ -8,7 +8,7 @@ import (
 )
 
 // NewServiceExplanation is NewExplanation for a WampService.
-func NewServiceExplanation(service *v1alpha1.WampService, c *routers.Cluster, missing error) *Explanation {
+func NewServiceExplanation(service *v1alpha1.WampService, c *routers.Cluster, clusterErr error) *Explanation {
 	conditions := service.Status.Conditions
 	e := &Explanation{
 		Kind:      v1alpha1.KindWampService,
@@ -21,28 +21,28 @@ func NewServiceExplanation(service *v1alpha1.WampService, c *routers.Cluster, mi
 	for _, entry := range service.Spec.Procedures {
 		uris = append(uris, entry.URI)
 	}
-	e.URI = some(uris, 3)
+	e.URI = joinAtMost(uris, 3)
 	// Reuse the checks for a WampProcedure. Of spec and status, they read only the realm and the conditions.
 	declaration := &v1alpha1.WampProcedure{
 		ObjectMeta: service.ObjectMeta,
 		Spec:       v1alpha1.WampProcedureSpec{Realm: service.Spec.Realm},
 		Status:     v1alpha1.WampProcedureStatus{Conditions: conditions},
 	}
-	if !e.declared(declaration, c, missing) {
+	if !e.addDeclarationSteps(declaration, c, clusterErr) {
 		return e
 	}
 	if accepted(declaration) {
 		e.Calls = callSettings(c, service.Spec.Realm, uris)
 	}
-	if e.scaledToZero(conditions) {
+	if e.addScaledToZeroStep(conditions) {
 		return e
 	}
-	e.condition("its procedures have a callee", conditions, v1alpha1.ConditionAvailable, service.Generation)
-	if last := &e.Steps[len(e.Steps)-1]; last.Holds == "yes" {
+	e.addConditionStep("its procedures have a callee", conditions, v1alpha1.ConditionAvailable, service.Generation)
+	if last := &e.Steps[len(e.Steps)-1]; last.Result == "yes" {
 		status := &service.Status
-		last.Says = fmt.Sprintf("%s, %s, %s, active: %s.",
+		last.Message = fmt.Sprintf("%s, %s, %s, active: %s.",
 			plural(int(status.Procedures), "procedure"), plural(int(status.Instances), "instance"), service.Spec.Invoke, status.ActiveInstance)
-		e.condition("it has its standbys", conditions, v1alpha1.ConditionRedundant, service.Generation)
+		e.addConditionStep("it has its standbys", conditions, v1alpha1.ConditionRedundant, service.Generation)
 	}
 	return e
 }

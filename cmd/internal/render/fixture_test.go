@@ -70,7 +70,7 @@ func healthy() *routers.Cluster {
 	c := &routers.Cluster{
 		Object: v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo", Namespace: "shop", Generation: 1}},
 		Pods:   []corev1.Pod{pod("demo-0", "node-a", ""), pod("demo-1", "node-b", ""), pod("demo-2", "node-c", "")},
-		States: map[string]*v1alpha1.RouterState{}, Links: map[string]*v1alpha1.RouterLinks{}, Trouble: map[string]string{},
+		States: map[string]*v1alpha1.RouterState{}, Links: map[string]*v1alpha1.RouterLinks{}, Errors: map[string]string{},
 	}
 	c.Object.Status = v1alpha1.WampClusterStatus{ObservedGeneration: 1, SnapshotHash: "newest", Conditions: good(
 		v1alpha1.ConditionAvailable, v1alpha1.ConditionProgressing, v1alpha1.ConditionProgrammed, v1alpha1.ConditionConsistent,
@@ -146,7 +146,7 @@ func broken() *routers.Cluster {
 			condition(v1alpha1.ConditionAvailable, metav1.ConditionFalse, "PolicyDiffers", "Callees registered it with roundrobin."),
 			condition(v1alpha1.ConditionReady, metav1.ConditionFalse, "PolicyDiffers", "Callees registered it with roundrobin."))...),
 	)
-	c.Partial = "WampRealms and WampProcedures of other namespaces than shop may be missing: listing them is forbidden"
+	c.IncompleteReason = "WampRealms and WampProcedures of other namespaces than shop may be missing: listing them is forbidden"
 	return c
 }
 

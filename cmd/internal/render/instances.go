@@ -40,7 +40,7 @@ func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Calle
 	for i := range live.Instances {
 		instance := &live.Instances[i]
 		out.Items = append(out.Items, Callee{
-			Place: i + 1, Replica: instance.Replica, Session: instance.Session, AuthID: instance.AuthID, Instance: instance.Instance,
+			Position: i + 1, Replica: instance.Replica, Session: instance.Session, AuthID: instance.AuthID, Instance: instance.Instance,
 			Address: instance.Address, Registered: time.UnixMicro(int64(instance.Stamp)),
 			Calls: view.RoleOf(instance, live.Invoke, live.ActiveStamp),
 		})

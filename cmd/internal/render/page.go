@@ -14,14 +14,14 @@ import (
 // why the data is stale or incomplete. It omits the problems that routers report.
 func Problems(c *routers.Cluster, now time.Time) []ui.Problem {
 	var out []ui.Problem
-	for _, condition := range notGood(c.Object.Status.Conditions) {
+	for _, condition := range unhealthyConditions(c.Object.Status.Conditions) {
 		out = append(out, ui.Problem{Title: condition.Type + "=" + condition.Status + " (" + condition.Reason + ")", Text: condition.Message, Since: condition.Since})
 	}
-	for _, text := range outdated(c, c.Replicas(), now) {
+	for _, text := range stalenessWarnings(c, c.Replicas(), now) {
 		out = append(out, ui.Problem{Title: "Not current", Text: text})
 	}
-	if c.Partial != "" {
-		out = append(out, ui.Problem{Title: "Not complete", Text: c.Partial + "."})
+	if c.IncompleteReason != "" {
+		out = append(out, ui.Problem{Title: "Not complete", Text: c.IncompleteReason + "."})
 	}
 	return out
 }
@@ -31,14 +31,14 @@ func Declarations(c *routers.Cluster) []ui.Declaration {
 	var out []ui.Declaration
 	for _, p := range declarations(c) {
 		d := ui.NewDeclaration(p)
-		d.Note = unmet(p, v1alpha1.ConditionAccepted, v1alpha1.ConditionProgrammed, v1alpha1.ConditionRedundant)
+		d.Note = unmetCondition(p, v1alpha1.ConditionAccepted, v1alpha1.ConditionProgrammed, v1alpha1.ConditionRedundant)
 		out = append(out, d)
 	}
 	return out
 }
 
 // NotRunningReason returns why a router pod is not running, such as "CrashLoopBackOff", or "" if it is running.
-func Absence(pod *corev1.Pod) string {
+func NotRunningReason(pod *corev1.Pod) string {
 	switch state := podState(pod); state {
 	case "ready", "not ready":
 		return ""

@@ -50,7 +50,7 @@ type Procedure struct {
 	// Unreachable is the number of callees whose host does not acknowledge TCP.
 	Unreachable int `json:"unreachable,omitempty"`
 	// Routers lists the routers that the procedure's callees are connected to.
-	Hosts []Host `json:"hosts,omitempty"`
+	Routers []RouterCalleeCount `json:"hosts,omitempty"`
 	// Declared is the namespace/name of the WampProcedure that declares the procedure, if any.
 	Declared string `json:"declared,omitempty"`
 	// Service is the name of the WampService that the procedure belongs to. If it is set, Declared names the WampService
@@ -61,7 +61,7 @@ type Procedure struct {
 }
 
 // RouterCalleeCount is the number of a procedure's callees that are connected to one router.
-type Host struct {
+type RouterCalleeCount struct {
 	Replica string `json:"replica"`
 	Callees int    `json:"callees"`
 }
@@ -79,7 +79,7 @@ func NewProcedures(c *routers.Cluster, filter Filter) *Procedures {
 	out := &Procedures{Items: []Procedure{}}
 	for key := range keys {
 		p := newProcedure(key, registered[key], declared[key])
-		if filter.takes(&p) {
+		if filter.matches(&p) {
 			out.Items = append(out.Items, p)
 		}
 	}
@@ -87,15 +87,15 @@ func NewProcedures(c *routers.Cluster, filter Filter) *Procedures {
 		return cmp.Or(strings.Compare(a.Realm, b.Realm), strings.Compare(a.URI, b.URI), strings.Compare(string(a.Match), string(b.Match)))
 	})
 	for _, r := range newRouters(c) {
-		if !r.Heard && r.Trouble != "" {
-			out.Notes = append(out.Notes, fmt.Sprintf("%s did not respond (%s): its callees are shown as the other routers report them.", r.Pod, strings.TrimRight(r.Trouble, ".")))
+		if !r.Responded && r.Error != "" {
+			out.Notes = append(out.Notes, fmt.Sprintf("%s did not respond (%s): its callees are shown as the other routers report them.", r.Pod, strings.TrimRight(r.Error, ".")))
 		}
 	}
-	if !c.Agree() {
+	if !c.CalleeListsAgree() {
 		out.Notes = append(out.Notes, "The callee lists of the routers differ: see kubectl wamp status "+c.Object.Name+".")
 	}
-	if c.Partial != "" {
-		out.Notes = append(out.Notes, c.Partial+".")
+	if c.IncompleteReason != "" {
+		out.Notes = append(out.Notes, c.IncompleteReason+".")
 	}
 	return out
 }
@@ -120,15 +120,15 @@ func accepted(p *v1alpha1.WampProcedure) bool {
 }
 
 func newProcedure(key view.ProcedureKey, live view.Procedure, declared *v1alpha1.WampProcedure) Procedure {
-	p := Procedure{Realm: key.Realm, URI: key.URI, Match: key.Match, Policy: live.Invoke, Callees: len(live.Callees), Ejected: live.Ejected(), Active: active(live)}
+	p := Procedure{Realm: key.Realm, URI: key.URI, Match: key.Match, Policy: live.Invoke, Callees: len(live.Callees), Ejected: live.Ejected(), Active: activeCallee(live)}
 	for _, callee := range live.Callees {
-		at := slices.IndexFunc(p.Hosts, func(h Host) bool { return h.Replica == callee.Replica })
+		at := slices.IndexFunc(p.Routers, func(h RouterCalleeCount) bool { return h.Replica == callee.Replica })
 		if at < 0 {
-			p.Hosts, at = append(p.Hosts, Host{Replica: callee.Replica}), len(p.Hosts)
+			p.Routers, at = append(p.Routers, RouterCalleeCount{Replica: callee.Replica}), len(p.Routers)
 		}
-		p.Hosts[at].Callees++
+		p.Routers[at].Callees++
 	}
-	slices.SortFunc(p.Hosts, func(a, b Host) int {
+	slices.SortFunc(p.Routers, func(a, b RouterCalleeCount) int {
 		return cmp.Or(len(a.Replica)-len(b.Replica), strings.Compare(a.Replica, b.Replica))
 	})
 	if c := live.Active(); c != nil {
@@ -157,27 +157,27 @@ func newProcedure(key view.ProcedureKey, live view.Procedure, declared *v1alpha1
 		p.Notes = append(p.Notes, "declared with policy "+string(policy))
 	}
 	if p.Ejected > 0 {
-		p.Notes = append(p.Notes, p.ejections())
+		p.Notes = append(p.Notes, p.ejectedNote())
 	}
 	kinds := []string{v1alpha1.ConditionAccepted, v1alpha1.ConditionProgrammed, v1alpha1.ConditionRedundant}
 	if p.Callees == 0 {
 		// Skip Redundant: it would only repeat that there is no callee.
 		kinds = kinds[:2]
 	}
-	if note := unmet(declared, kinds...); note != "" {
+	if note := unmetCondition(declared, kinds...); note != "" {
 		p.Notes = append(p.Notes, note)
 	}
 	return p
 }
 
 // ejectedNote returns a note such as "1 of 3 callees ejected".
-func (p *Procedure) ejections() string {
+func (p *Procedure) ejectedNote() string {
 	return fmt.Sprintf("%d of %s ejected", p.Ejected, plural(p.Callees, "callee"))
 }
 
 // unmetCondition describes the first condition among kinds that is not True, as "not Type (Reason)", or returns "". It
 // ignores absent conditions and the reason ScaledToZero.
-func unmet(declared *v1alpha1.WampProcedure, kinds ...string) string {
+func unmetCondition(declared *v1alpha1.WampProcedure, kinds ...string) string {
 	for _, kind := range kinds {
 		condition := meta.FindStatusCondition(declared.Status.Conditions, kind)
 		if condition != nil && condition.Status != metav1.ConditionTrue && condition.Reason != view.ScaledToZero {
@@ -189,7 +189,7 @@ func unmet(declared *v1alpha1.WampProcedure, kinds ...string) string {
 
 // activeCallee returns the callee that gets the calls, in the format of a WampProcedure's status: replica/session, "all" or
 // "none".
-func active(p view.Procedure) string {
+func activeCallee(p view.Procedure) string {
 	if len(p.Callees) == 0 {
 		return "none"
 	}
@@ -199,7 +199,7 @@ func active(p view.Procedure) string {
 	return "all"
 }
 
-func (f Filter) takes(p *Procedure) bool {
+func (f Filter) matches(p *Procedure) bool {
 	return (f.Realm == "" || p.Realm == f.Realm) && strings.Contains(p.URI, f.Text) && (!f.Problems || len(p.Notes) > 0)
 }
 
@@ -212,7 +212,7 @@ func (p *Procedures) Write(w io.Writer) error {
 			declared = "wampservice/" + one.Service
 		}
 		rows = append(rows, []string{
-			one.Realm, one.URI, string(one.Match), string(one.Policy), fmt.Sprint(one.Callees), one.Active, hosts(one.Hosts),
+			one.Realm, one.URI, string(one.Match), string(one.Policy), fmt.Sprint(one.Callees), one.Active, formatRouters(one.Routers),
 			declared, one.ActiveInstance, strings.Join(one.Notes, ", "),
 		})
 	}
@@ -230,7 +230,7 @@ func (p *Procedures) Write(w io.Writer) error {
 }
 
 // formatRouters returns a list such as "demo-0,demo-1(2)", which means one callee at demo-0 and two at demo-1.
-func hosts(all []Host) string {
+func formatRouters(all []RouterCalleeCount) string {
 	var out []string
 	for _, h := range all {
 		if h.Callees == 1 {

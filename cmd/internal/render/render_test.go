@@ -20,10 +20,10 @@ import (
 // What people see does not change by accident.
 func TestWhatIsPrinted(t *testing.T) {
 	silent := healthy()
-	silent.States, silent.Links, silent.Trouble = nil, nil, nil
-	silent.Silence = "reading the Secret shop/demo-admin, which contains the token of the routers, is forbidden: request permission to get it"
+	silent.States, silent.Links, silent.Errors = nil, nil, nil
+	silent.QueryError = "reading the Secret shop/demo-admin, which contains the token of the routers, is forbidden: request permission to get it"
 	unattended := healthy()
-	unattended.Renewed = now.Add(-7 * time.Minute)
+	unattended.OperatorLastSeen = now.Add(-7 * time.Minute)
 	unattended.States["demo-1"].Router.Ready = false
 	empty := &routers.Cluster{Object: healthy().Object}
 	empty.Object.Spec.Replicas = new(int32)
@@ -63,7 +63,7 @@ func TestWhatIsPrinted(t *testing.T) {
 		"clusters-unattended": NewClusters([]v1alpha1.WampCluster{healthy().Object}, map[string]time.Time{"shop": now.Add(-7 * time.Minute)}, now),
 		"versions": &Versions{
 			Client: "v0.5.1", Operators: []Operator{{Namespace: "wamp-system", Name: "wamp-operator", Image: "ghcr.io/wamp-operator/wamp-operator:0.5.0", Ready: 1, Replicas: 2}},
-			Clusters: []Routers{NewRouters(broken()), NewRouters(empty)}, Notes: []string{"A note."},
+			Clusters: []RouterVersions{NewRouterVersions(broken()), NewRouterVersions(empty)}, Notes: []string{"A note."},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -171,7 +171,7 @@ func TestChoose(t *testing.T) {
 		{"", "org.other", "", "kubectl wamp procedures demo"},
 		{"", "com.example.primary", "prefix", "neither registered nor declared"},
 	} {
-		key, err := Choose(c, one.realm, one.uri, one.match)
+		key, err := FindProcedure(c, one.realm, one.uri, one.match)
 		got := key.Realm + " " + key.URI + " " + string(key.Match)
 		if err != nil {
 			got = err.Error()
@@ -222,8 +222,8 @@ func TestAcceptedDeclarationCounts(t *testing.T) {
 
 // Routers that cannot be reached for one reason make one line, and those of each reason one.
 func TestUnheardRoutersAreToldTogether(t *testing.T) {
-	got := strings.Join(unheard([]Router{
-		{Pod: "demo-0", Trouble: `you may not forward ports of "demo-0"`}, {Pod: "demo-1", Trouble: "no answer"}, {Pod: "demo-2", Trouble: `you may not forward ports of "demo-2"`},
+	got := strings.Join(noResponseFindings([]Router{
+		{Pod: "demo-0", Error: `you may not forward ports of "demo-0"`}, {Pod: "demo-1", Error: "no answer"}, {Pod: "demo-2", Error: `you may not forward ports of "demo-2"`},
 		{Pod: "demo-3"},
 	}), "\n")
 	want := `demo-0, demo-2 did not respond: you may not forward ports of "demo-0".` + "\ndemo-1 did not respond: no answer."
@@ -279,7 +279,7 @@ func TestNothingMovesTheCursor(t *testing.T) {
 	if at := strings.IndexFunc(strings.ReplaceAll(out.String(), "\n", " "), unprintable); at >= 0 {
 		t.Errorf("not printable: %q", out.String()[max(0, at-20):at+20])
 	}
-	if _, err := Choose(c, "", "example", ""); err == nil || strings.ContainsFunc(err.Error(), unprintable) {
+	if _, err := FindProcedure(c, "", "example", ""); err == nil || strings.ContainsFunc(err.Error(), unprintable) {
 		t.Errorf("not printable: %q", err)
 	}
 	if !strings.Contains(out.String(), `com.\u001b[2Jexample\u009b`) || !strings.Contains(out.String(), `a\u000db\u0007`) {

@@ -30,8 +30,8 @@ type Router struct {
 	Restarts int32  `json:"restarts"`
 	// Responded is true if the router reported its state, from which the fields from Version on are filled. Otherwise Error
 	// says why it did not.
-	Heard         bool   `json:"heard"`
-	Trouble       string `json:"trouble,omitempty"`
+	Responded     bool   `json:"heard"`
+	Error         string `json:"trouble,omitempty"`
 	Version       string `json:"version,omitempty"`
 	Sessions      int    `json:"sessions"`
 	Registrations int    `json:"registrations"`
@@ -45,7 +45,7 @@ type Router struct {
 	ListHash string   `json:"listHash,omitempty"`
 	Keys     []string `json:"keys,omitempty"`
 
-	links bool
+	linksKnown bool
 }
 
 func newRouters(c *routers.Cluster) []Router {
@@ -54,14 +54,14 @@ func newRouters(c *routers.Cluster) []Router {
 		out = append(out, newRouter(c, &c.Pods[i]))
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(c.Addresses), routers.CompareNames) {
-		r := Router{Pod: name, Address: c.Addresses[name], State: "out of reach", Trouble: c.Trouble[name]}
+		r := Router{Pod: name, Address: c.Addresses[name], State: "out of reach", Error: c.Errors[name]}
 		out = append(out, withState(c, r))
 	}
 	return out
 }
 
 func newRouter(c *routers.Cluster, pod *corev1.Pod) Router {
-	r := Router{Pod: pod.Name, Node: pod.Spec.NodeName, State: podState(pod), Trouble: c.Trouble[pod.Name]}
+	r := Router{Pod: pod.Name, Node: pod.Spec.NodeName, State: podState(pod), Error: c.Errors[pod.Name]}
 	for _, container := range pod.Spec.Containers {
 		if r.Image == "" || container.Name == routerContainer {
 			r.Image = container.Image
@@ -81,7 +81,7 @@ func withState(c *routers.Cluster, r Router) Router {
 		return r
 	}
 	self := line.Router
-	r.Heard, r.Version, r.Sessions, r.Members, r.ListHash, r.Keys = true, self.Version, self.Sessions, self.Members, self.ListHash, self.Keys
+	r.Responded, r.Version, r.Sessions, r.Members, r.ListHash, r.Keys = true, self.Version, self.Sessions, self.Members, self.ListHash, self.Keys
 	for _, p := range line.Procedures {
 		for _, callee := range p.Callees {
 			if callee.Replica == self.Replica {
@@ -97,14 +97,14 @@ func withState(c *routers.Cluster, r Router) Router {
 	case self.Documents.Error != "":
 		r.Snapshot = "refused"
 	case c.Standalone():
-		r.Snapshot = short(self.Documents.Hash)
+		r.Snapshot = shortHash(self.Documents.Hash)
 	case self.Documents.Hash == c.Object.Status.SnapshotHash:
 		r.Snapshot = "served"
 	default:
 		r.Snapshot = "older"
 	}
 	if links := c.Links[r.Pod]; links != nil {
-		r.links = true
+		r.linksKnown = true
 		for _, l := range links.Links {
 			if l.Up {
 				r.Links = append(r.Links, l.Replica)
@@ -168,36 +168,36 @@ func (r *Router) row(replicas int) []string {
 	if r.Address != "" {
 		row = []string{r.Pod, r.Address, r.Version, r.State}
 	}
-	if !r.Heard {
+	if !r.Responded {
 		return append(row, "?", "?", "?", "?", "?", "?")
 	}
 	links := "?"
-	if r.links {
+	if r.linksKnown {
 		links = fmt.Sprintf("%d/%d", len(r.Links), max(replicas-1, 0))
 	}
 	return append(row, fmt.Sprint(r.Sessions), fmt.Sprint(r.Registrations), r.Snapshot,
-		fmt.Sprintf("%d/%d", len(r.Members), replicas), links, short(r.ListHash))
+		fmt.Sprintf("%d/%d", len(r.Members), replicas), links, shortHash(r.ListHash))
 }
 
-func short(hash string) string { return hash[:min(len(hash), 8)] }
+func shortHash(hash string) string { return hash[:min(len(hash), 8)] }
 
 // findings describes the routers that did not respond, and the problems in the reports of the others. The operator derives
 // the WampCluster's conditions from the same reports, but it may not be running.
 func findings(c *routers.Cluster, all []Router, now time.Time) []string {
-	out := unheard(all)
+	out := noResponseFindings(all)
 	states := map[string]*v1alpha1.RouterReplicaState{}
 	for name, state := range c.States {
 		states[name] = state.Router
 	}
 	for _, r := range all {
-		if !r.Heard {
+		if !r.Responded {
 			continue
 		}
 		var links []v1alpha1.RouterLinkState
 		if answer := c.Links[r.Pod]; answer != nil {
 			links = answer.Links
 		}
-		for _, p := range view.JudgeRouter(r.Pod, links, states) {
+		for _, p := range view.EvaluateRouter(r.Pod, links, states) {
 			title := p.Title()
 			if !p.Since.IsZero() {
 				title += " (for " + ago(now, p.Since) + ")"
@@ -210,14 +210,14 @@ func findings(c *routers.Cluster, all []Router, now time.Time) []string {
 
 // noResponseFindings returns sentences that say which routers did not respond, and why. Routers with the same error share a
 // sentence.
-func unheard(all []Router) []string {
+func noResponseFindings(all []Router) []string {
 	var reasons []string
 	pods := map[string][]string{}
 	for _, r := range all {
-		if r.Trouble == "" {
+		if r.Error == "" {
 			continue
 		}
-		reason := strings.TrimRight(strings.ReplaceAll(r.Trouble, r.Pod, "POD"), ".")
+		reason := strings.TrimRight(strings.ReplaceAll(r.Error, r.Pod, "POD"), ".")
 		if pods[reason] == nil {
 			reasons = append(reasons, reason)
 		}

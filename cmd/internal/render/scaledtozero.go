@@ -16,7 +16,7 @@ func isScaledToZero(conditions []metav1.Condition) bool {
 
 // addScaledToZeroStep adds the final check "it needs no callee" if the conditions say that the callees are scaled to zero.
 // It reports whether it added the check.
-func (e *Explanation) scaledToZero(conditions []metav1.Condition) bool {
+func (e *Explanation) addScaledToZeroStep(conditions []metav1.Condition) bool {
 	if !isScaledToZero(conditions) {
 		return false
 	}

@@ -17,10 +17,10 @@ func TestScaledToZeroIsNoFinding(t *testing.T) {
 			p.Status.Conditions = append(p.Status.Conditions, metav1.Condition{Type: kind, Status: metav1.ConditionFalse, Reason: reason})
 		}
 		var e Explanation
-		e.callees(p, &routers.Cluster{})
+		e.addCalleeSteps(p, &routers.Cluster{})
 		notes := newProcedure(view.ProcedureKeyOf(p), view.Procedure{}, p).Notes
-		onPage := unmet(p, v1alpha1.ConditionRedundant)
-		if (e.Steps[0].Holds == "yes") != healthy || (len(notes) == 0) != healthy || (onPage == "") != healthy {
+		onPage := unmetCondition(p, v1alpha1.ConditionRedundant)
+		if (e.Steps[0].Result == "yes") != healthy || (len(notes) == 0) != healthy || (onPage == "") != healthy {
 			t.Errorf("%s: explain has %v, procedures %q and the page %q", reason, e.Steps, notes, onPage)
 		}
 	}

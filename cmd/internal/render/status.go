@@ -46,9 +46,9 @@ type Status struct {
 	Routers []Router       `json:"routers,omitempty"`
 	// CalleeLists says whether the ready routers agree on the registered callees: "same", "differ", or "unknown" if no ready
 	// router responded.
-	Lists      string `json:"lists"`
-	Realms     Count  `json:"realms"`
-	Procedures Count  `json:"procedures"`
+	CalleeLists string `json:"lists"`
+	Realms      Count  `json:"realms"`
+	Procedures  Count  `json:"procedures"`
 	// Services are the declared WampServices.
 	Services []Service `json:"services,omitempty"`
 	// Registered is the number of procedures with callees. Undeclared is the number of those that no WampProcedure or
@@ -74,7 +74,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	s := &Status{
 		Namespace: object.Namespace, Name: object.Name, Replicas: 3, now: now,
 		Ready:      isReady(object.Status.Conditions, object.Generation),
-		Conditions: notGood(object.Status.Conditions), Routers: newRouters(c), Lists: lists(c),
+		Conditions: unhealthyConditions(object.Status.Conditions), Routers: newRouters(c), CalleeLists: compareCalleeLists(c),
 	}
 	if object.Spec.Replicas != nil {
 		s.Replicas = *object.Spec.Replicas
@@ -84,34 +84,34 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 			s.message = condition.Message
 		}
 	}
-	if !c.Renewed.IsZero() {
-		s.OperatorSeen = &c.Renewed
+	if !c.OperatorLastSeen.IsZero() {
+		s.OperatorSeen = &c.OperatorLastSeen
 	}
-	s.Findings = outdated(c, s.Replicas, now)
+	s.Findings = stalenessWarnings(c, s.Replicas, now)
 	s.Findings = append(s.Findings, findings(c, s.Routers, now)...)
 	refused, refusedElsewhere := refusedServices(c)
 	s.Findings = append(s.Findings, refused...)
-	if c.Partial != "" {
-		s.Findings = append(s.Findings, c.Partial+".")
+	if c.IncompleteReason != "" {
+		s.Findings = append(s.Findings, c.IncompleteReason+".")
 	}
 	reported := view.MergeProblems(c.Problems)
 	s.Problems = reported.Problems
 	s.MoreProblems = reported.Omitted
 	s.Services = newServices(c)
 	if c.Standalone() {
-		s.judgeStandalone(c)
+		s.evaluateStandalone(c)
 	} else {
 		s.countReady(c)
 	}
 	var ejected, unreachable []string
 	for _, p := range NewProcedures(c, Filter{}).Items {
 		// The routers report the problems of declared procedures themselves, so s.Problems already covers them.
-		judged := p.Declared != "" && len(c.Problems) > 0
-		if p.Ejected > 0 && !judged {
-			ejected = append(ejected, fmt.Sprintf("%s (%d of %d)", clean(p.URI), p.Ejected, p.Callees))
+		alreadyReported := p.Declared != "" && len(c.Problems) > 0
+		if p.Ejected > 0 && !alreadyReported {
+			ejected = append(ejected, fmt.Sprintf("%s (%d of %d)", sanitize(p.URI), p.Ejected, p.Callees))
 		}
-		if p.Unreachable > 0 && !judged {
-			unreachable = append(unreachable, fmt.Sprintf("%s (%d of %d)", clean(p.URI), p.Unreachable, p.Callees))
+		if p.Unreachable > 0 && !alreadyReported {
+			unreachable = append(unreachable, fmt.Sprintf("%s (%d of %d)", sanitize(p.URI), p.Unreachable, p.Callees))
 		}
 		if p.Callees > 0 {
 			s.Registered++
@@ -121,11 +121,11 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		}
 	}
 	if len(unreachable) > 0 {
-		s.Findings = append(s.Findings, fmt.Sprintf("The hosts of callees do not acknowledge TCP: %s. See %s callees.", some(unreachable, 4), program(c)))
+		s.Findings = append(s.Findings, fmt.Sprintf("The hosts of callees do not acknowledge TCP: %s. See %s callees.", joinAtMost(unreachable, 4), program(c)))
 	}
 	if len(ejected) > 0 {
 		s.Findings = append(s.Findings, fmt.Sprintf("Callees get no calls for a while because they failed several in a row: %s. "+
-			"See %s callees.", some(ejected, 4), program(c)))
+			"See %s callees.", joinAtMost(ejected, 4), program(c)))
 	}
 	if !c.ListsUndeclared {
 		s.countUndeclared(c)
@@ -133,7 +133,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	s.Notices = append(view.OverloadNotices(reported.Overloads), view.Notices(view.MergeEndedCalls(c.Ended), now)...)
 	// List the positions reserved for disconnected callees before the overloads, which they may explain.
 	s.Notices = append(view.KeptPlaceNotices(reported.KeptPlaces), s.Notices...)
-	s.Notices = append(s.Notices, view.ReadingNotices(reported.Readings, now)...)
+	s.Notices = append(s.Notices, view.JobProgressNotices(reported.Jobs, now)...)
 	s.Notices = append(view.LinkNotices(reported.Links, now), s.Notices...)
 	s.Notices = append(view.VacancyNotices(reported.Vacancies), s.Notices...)
 	s.Notices = append(s.Notices, view.RetainedNotices(reported.RetainedLosses)...)
@@ -147,7 +147,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 func (s *Status) countUndeclared(c *routers.Cluster) {
 	undeclared := 0
 	for name, totals := range c.Totals {
-		if state := c.States[name]; state != nil && (state.Router.Ready || s.Lists == "unknown") {
+		if state := c.States[name]; state != nil && (state.Router.Ready || s.CalleeLists == "unknown") {
 			undeclared = max(undeclared, totals.Undeclared)
 		}
 	}
@@ -157,7 +157,7 @@ func (s *Status) countUndeclared(c *routers.Cluster) {
 
 func (s *Status) needsAttention(c *routers.Cluster) bool {
 	// Ignore the finding made from c.IncompleteReason: it is about the user's permissions, not the cluster's health.
-	finding := slices.ContainsFunc(s.Findings, func(text string) bool { return text != c.Partial+"." })
+	finding := slices.ContainsFunc(s.Findings, func(text string) bool { return text != c.IncompleteReason+"." })
 	return !s.Ready || finding || len(s.Conditions) > 0 || len(s.Problems) > 0 || len(s.Realms.NotReady) > 0 || len(s.Procedures.NotReady) > 0
 }
 
@@ -171,7 +171,7 @@ func risks(c *routers.Cluster) []view.Problem {
 	for _, id := range slices.Sorted(maps.Keys(live)) {
 		services = append(services, v1alpha1.RouterServiceState{Service: id, Realm: live[id].Realm, Instances: live[id].Instances, Omitted: live[id].Omitted})
 	}
-	return append(view.SurplusRisks(states), view.Concentrations(services, states)...)
+	return append(view.SurplusRisks(states), view.SingleRouterRisks(services, states)...)
 }
 
 func (s *Status) countReady(c *routers.Cluster) {
@@ -187,7 +187,7 @@ func (s *Status) countReady(c *routers.Cluster) {
 
 // evaluateStandalone derives s.Ready and findings from the routers' reports. Without Kubernetes, there are no conditions to
 // take them from.
-func (s *Status) judgeStandalone(c *routers.Cluster) {
+func (s *Status) evaluateStandalone(c *routers.Cluster) {
 	s.standalone = true
 	s.Realms.Total = len(c.Realms)
 	s.Procedures.Total = len(c.Procedures)
@@ -202,32 +202,32 @@ func (s *Status) judgeStandalone(c *routers.Cluster) {
 	for _, p := range c.StandaloneProblems() {
 		s.Findings = append(s.Findings, p.Title()+": "+p.Text)
 	}
-	s.Ready = ready == len(c.Addresses) && len(hashes) == 1 && (c.Agree() || c.ListsKeepChanging)
+	s.Ready = ready == len(c.Addresses) && len(hashes) == 1 && (c.CalleeListsAgree() || c.ListsKeepChanging)
 	s.message = fmt.Sprintf("%d of %s responded.", len(c.States), plural(int(s.Replicas), "router"))
 }
 
 // stalenessWarnings returns a sentence for each reason why the WampCluster's conditions are stale or the routers' state is
 // unknown.
-func outdated(c *routers.Cluster, replicas int32, now time.Time) []string {
+func stalenessWarnings(c *routers.Cluster, replicas int32, now time.Time) []string {
 	var out []string
-	if !c.Renewed.IsZero() {
-		out = append(out, unattended(c, replicas, now))
+	if !c.OperatorLastSeen.IsZero() {
+		out = append(out, noOperatorWarning(c, replicas, now))
 	}
 	if c.Object.Status.ObservedGeneration < c.Object.Generation {
 		out = append(out, "The operator has not processed the latest change of the WampCluster yet, so the conditions are outdated: "+
 			"check with kubectl wamp version that it is running.")
 	}
-	if c.Silence != "" {
-		out = append(out, "The state of the routers is not known: "+c.Silence+".")
+	if c.QueryError != "" {
+		out = append(out, "The state of the routers is not known: "+c.QueryError+".")
 	}
 	return out
 }
 
 // noOperatorWarning returns the warning for a namespace without an active operator. It states the age of the conditions and
 // the number of ready routers.
-func unattended(c *routers.Cluster, replicas int32, now time.Time) string {
+func noOperatorWarning(c *routers.Cluster, replicas int32, now time.Time) string {
 	text := fmt.Sprintf("No operator has been active in namespace %s for %s: the conditions are that old, and changes have no "+
-		"effect. See kubectl wamp version.", c.Object.Namespace, ago(now, c.Renewed))
+		"effect. See kubectl wamp version.", c.Object.Namespace, ago(now, c.OperatorLastSeen))
 	if len(c.States) > 0 {
 		ready := 0
 		for _, state := range c.States {
@@ -240,7 +240,7 @@ func unattended(c *routers.Cluster, replicas int32, now time.Time) string {
 	return text
 }
 
-func lists(c *routers.Cluster) string {
+func compareCalleeLists(c *routers.Cluster) string {
 	ready := 0
 	for _, state := range c.States {
 		if state.Router.Ready {
@@ -250,7 +250,7 @@ func lists(c *routers.Cluster) string {
 	switch {
 	case ready == 0:
 		return "unknown"
-	case c.Agree():
+	case c.CalleeListsAgree():
 		return "same"
 	}
 	return "differ"
@@ -272,7 +272,7 @@ func (s *Status) Write(w io.Writer) error {
 	}
 	head := fmt.Sprintf("WampCluster %s/%s is %s", s.Namespace, s.Name, state)
 	if s.standalone {
-		head = strings.TrimSpace("Cluster "+clean(s.Name)) + " is " + state
+		head = strings.TrimSpace("Cluster "+sanitize(s.Name)) + " is " + state
 	}
 	if s.OperatorSeen != nil {
 		head = fmt.Sprintf("WampCluster %s/%s was %s %s ago", s.Namespace, s.Name, state, ago(s.now, *s.OperatorSeen))
@@ -286,7 +286,7 @@ func (s *Status) Write(w io.Writer) error {
 		if i == 0 {
 			label = "\nFirst: "
 		}
-		fmt.Fprint(w, label+s.Conditions[i].write(s.now))
+		fmt.Fprint(w, label+s.Conditions[i].format(s.now))
 	}
 	if len(s.Findings) > 0 {
 		fmt.Fprintln(w, "\nFindings:")
@@ -329,11 +329,11 @@ func (s *Status) writeRouters(w io.Writer) error {
 		return nil
 	}
 	var rows [][]string
-	heard := 0
+	responded := 0
 	for i := range s.Routers {
 		rows = append(rows, s.Routers[i].row(int(s.Replicas)))
-		if s.Routers[i].Heard {
-			heard++
+		if s.Routers[i].Responded {
+			responded++
 		}
 	}
 	head := []string{"ROUTER", "NODE", "IMAGE", "STATE", "SESSIONS", "REGISTRATIONS", "SNAPSHOT", "SEES", "LINKS", "LISTS"}
@@ -344,9 +344,9 @@ func (s *Status) writeRouters(w io.Writer) error {
 		return err
 	}
 	fmt.Fprintln(w)
-	switch s.Lists {
+	switch s.CalleeLists {
 	case "same":
-		fmt.Fprintf(w, "Callee lists:  the same on all ready routers (%d of %d responded).\n", heard, s.Replicas)
+		fmt.Fprintf(w, "Callee lists:  the same on all ready routers (%d of %d responded).\n", responded, s.Replicas)
 	case "differ":
 		fmt.Fprint(w, wrapped("Callee lists:  ", "DIFFERENT in three reads. This is normal if callees register and unregister all the time. "+
 			"Otherwise check with SEES and LINKS above that the routers can connect to each other."))
@@ -374,11 +374,11 @@ func (s *Status) writeCounts(w io.Writer) {
 		case s.standalone:
 			text = fmt.Sprintf("%d declared.", one.count.Total)
 		case n > 0:
-			text = fmt.Sprintf("%d declared, %d not Ready: %s.", one.count.Total, n, some(one.count.NotReady, 4))
+			text = fmt.Sprintf("%d declared, %d not Ready: %s.", one.count.Total, n, joinAtMost(one.count.NotReady, 4))
 		}
 		fmt.Fprint(w, wrapped(one.name, text))
 	}
-	if s.Lists == "unknown" {
+	if s.CalleeLists == "unknown" {
 		return
 	}
 	text := fmt.Sprintf("%s with callees", plural(s.Registered, "procedure"))

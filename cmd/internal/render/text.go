@@ -23,7 +23,7 @@ func table(w io.Writer, head []string, rows [][]string) error {
 	for _, row := range append([][]string{head}, rows...) {
 		line := make([]string, len(row))
 		for i, cell := range row {
-			if line[i] = clean(cell); cell == "" {
+			if line[i] = sanitize(cell); cell == "" {
 				line[i] = "-"
 			}
 		}
@@ -33,12 +33,12 @@ func table(w io.Writer, head []string, rows [][]string) error {
 }
 
 // wrapped wraps sentence into lines. The first line begins with prefix, and the others are indented by the length of prefix.
-func wrapped(first, sentence string) string {
+func wrapped(prefix, sentence string) string {
 	var b strings.Builder
-	indent := strings.Repeat(" ", len(first))
-	line := first
+	indent := strings.Repeat(" ", len(prefix))
+	line := prefix
 	for i, word := range strings.Fields(sentence) {
-		word = clean(word)
+		word = sanitize(word)
 		if i > 0 {
 			if len(line)+1+len(word) > width {
 				b.WriteString(line + "\n")
@@ -54,7 +54,7 @@ func wrapped(first, sentence string) string {
 
 // sanitize escapes unprintable characters. Clients choose URIs and names, so these must not be able to move the terminal's
 // cursor.
-func clean(text string) string { return printable.Text(text, "") }
+func sanitize(text string) string { return printable.Text(text, "") }
 
 // plural returns a count with its noun, such as "1 callee" or "2 callees".
 func plural(n int, one string) string {
@@ -73,11 +73,11 @@ func ago(now, since time.Time) string {
 }
 
 // joinAtMost joins up to limit names with commas, and appends "and N more" for the rest.
-func some(names []string, most int) string {
-	if len(names) <= most {
+func joinAtMost(names []string, limit int) string {
+	if len(names) <= limit {
 		return strings.Join(names, ", ")
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
 }
 
 // program returns the name of the program that the user is running, for hints in the output.

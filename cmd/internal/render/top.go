@@ -27,7 +27,7 @@ type Top struct {
 	Overloads []view.Overload `json:"overloads,omitempty"`
 	Notes     []string        `json:"notes,omitempty"`
 
-	named bool
+	showCallees bool
 }
 
 // TopProcedure holds the recent call statistics of one declared procedure, summed over all routers.
@@ -71,7 +71,7 @@ type TopCalls struct {
 type TopSample struct {
 	At      time.Time
 	Figures map[string]*v1alpha1.RouterFigures
-	Trouble map[string]string
+	Errors  map[string]string
 }
 
 // topWindow is the period over which "top" computes rates and latencies, once it has run for that long.
@@ -97,15 +97,15 @@ const slowFactor = 3
 // NewTop computes call statistics from the difference between two samples. of is the single procedure that was sampled with
 // its callees, or nil if all procedures were sampled.
 func NewTop(before, now *TopSample, of *view.ProcedureKey) *Top {
-	t := &Top{Seconds: now.At.Sub(before.At).Seconds(), Procedures: []TopProcedure{}, named: of != nil}
+	t := &Top{Seconds: now.At.Sub(before.At).Seconds(), Procedures: []TopProcedure{}, showCallees: of != nil}
 	all := map[view.ProcedureKey]*TopProcedure{}
 	for _, pod := range slices.Sorted(maps.Keys(now.Figures)) {
 		last := map[view.ProcedureKey]*v1alpha1.RouterProcedureFigures{}
 		old := before.Figures[pod]
 		// Without an earlier sample from this router, its lifetime totals would be counted as recent calls.
-		if before.Trouble[pod] != "" {
+		if before.Errors[pod] != "" {
 			old = now.Figures[pod]
-			t.Notes = append(t.Notes, fmt.Sprintf("The calls at %s are missing: %s.", pod, before.Trouble[pod]))
+			t.Notes = append(t.Notes, fmt.Sprintf("The calls at %s are missing: %s.", pod, before.Errors[pod]))
 		}
 		if old != nil {
 			for i := range old.Procedures {
@@ -122,17 +122,17 @@ func NewTop(before, now *TopSample, of *view.ProcedureKey) *Top {
 		}
 	}
 	for _, p := range all {
-		p.finish()
+		p.computePercentiles()
 		t.Procedures = append(t.Procedures, *p)
 	}
 	slices.SortFunc(t.Procedures, func(a, b TopProcedure) int {
 		return cmp.Or(cmp.Compare(b.Calls, a.Calls), cmp.Compare(b.InFlight+b.Waiting, a.InFlight+a.Waiting),
 			cmp.Compare(a.URI, b.URI), cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Match, b.Match))
 	})
-	t.judge()
+	t.rankCallees()
 	t.Overloads = view.MergeOverloads(t.Overloads)
-	for _, pod := range slices.Sorted(maps.Keys(now.Trouble)) {
-		t.Notes = append(t.Notes, fmt.Sprintf("The calls at %s are missing: %s.", pod, now.Trouble[pod]))
+	for _, pod := range slices.Sorted(maps.Keys(now.Errors)) {
+		t.Notes = append(t.Notes, fmt.Sprintf("The calls at %s are missing: %s.", pod, now.Errors[pod]))
 	}
 	return t
 }
@@ -170,7 +170,7 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 			InFlight: c.Running, Waiting: c.Waiting, times: recent,
 		}}
 		one.addRates(view.Tally{Calls: recent.Count, Errors: failed}.Per(t.Seconds))
-		one.finish()
+		one.computePercentiles()
 		t.Callees = append(t.Callees, one)
 	}
 }
@@ -180,7 +180,7 @@ func (c *TopCalls) addRates(rates view.Rates) {
 	c.Errors += rates.Errors
 }
 
-func (c *TopCalls) finish() {
+func (c *TopCalls) computePercentiles() {
 	if c.times.Count > 0 {
 		p50, p99 := times.Quantile(c.times, 0.5), times.Quantile(c.times, 0.99)
 		c.P50, c.P99 = &p50, &p99
@@ -201,7 +201,7 @@ func (t *Top) NameInstances(details map[string]*v1alpha1.RouterCallees) {
 }
 
 // FilterRealm removes the procedures and overloads of all other realms.
-func (t *Top) Only(realm string) {
+func (t *Top) FilterRealm(realm string) {
 	t.Procedures = slices.DeleteFunc(t.Procedures, func(p TopProcedure) bool { return p.Realm != realm })
 	t.Overloads = slices.DeleteFunc(t.Overloads, func(o view.Overload) bool { return o.Realm != realm })
 }
@@ -210,7 +210,7 @@ func (t *Top) Only(realm string) {
 func Declared(c *routers.Cluster, key view.ProcedureKey) bool { return declarations(c)[key] != nil }
 
 // rankCallees sorts the callees, the slowest first, and adds a note to each one that is slow or has not answered.
-func (t *Top) judge() {
+func (t *Top) rankCallees() {
 	var all v1alpha1.RouterTimes
 	for i := range t.Callees {
 		all = times.Sum(all, t.Callees[i].times)
@@ -252,7 +252,7 @@ func (t *Top) Write(w io.Writer) error {
 	if err := table(w, append([]string{"REALM", "PROCEDURE", "MATCH"}, columns...), rows); err != nil {
 		return err
 	}
-	if t.named {
+	if t.showCallees {
 		rows = nil
 		for _, c := range t.Callees {
 			rows = append(rows, append(append([]string{c.Router, fmt.Sprint(c.Session), c.AuthID, c.Address}, c.cells()...), c.Instance, c.Note))
@@ -262,7 +262,7 @@ func (t *Top) Write(w io.Writer) error {
 			return err
 		}
 	}
-	fmt.Fprintf(w, "\nIn the last %.0f s.%s\n", t.Seconds, map[bool]string{true: " Calls are counted from CALL to RESULT, at a callee from INVOCATION to YIELD."}[t.named])
+	fmt.Fprintf(w, "\nIn the last %.0f s.%s\n", t.Seconds, map[bool]string{true: " Calls are counted from CALL to RESULT, at a callee from INVOCATION to YIELD."}[t.showCallees])
 	for _, note := range t.Notes {
 		fmt.Fprint(w, wrapped("", note))
 	}

@@ -26,7 +26,7 @@ func TestTopAfterCountsBeginAnew(t *testing.T) {
 		"fewer calls than before":        {topSample(0, 100, 0, 50), 10, 2},
 		"fewer errors than before":       {topSample(0, 5, 0, 5), 10, 2},
 		"fewer short calls than before":  {topSample(0, 5, 5, 0), 10, 2},
-		"the router was not read before": {&TopSample{At: time.Unix(0, 0), Trouble: map[string]string{"wamp-0": "timeout"}}, 0, 0},
+		"the router was not read before": {&TopSample{At: time.Unix(0, 0), Errors: map[string]string{"wamp-0": "timeout"}}, 0, 0},
 	} {
 		if got := NewTop(c.before, topSample(1, 10, 3, 2), nil).Callees[0]; got.Calls != c.calls || got.Errors != c.errors {
 			t.Errorf("%s: %g calls and %g errors a second, want %g and %g", name, got.Calls, got.Errors, c.calls, c.errors)
@@ -44,7 +44,7 @@ func TestTopNamesOverload(t *testing.T) {
 	top := NewTop(topSample(0, 0, 0, 0), &TopSample{At: time.Unix(1, 0), Figures: map[string]*v1alpha1.RouterFigures{
 		"wamp-0": figures("shop", 1500), "wamp-1": figures("shop", 200), "wamp-2": figures("other", 9000),
 	}}, nil)
-	top.Only("shop")
+	top.FilterRealm("shop")
 	var out strings.Builder
 	if err := top.Write(&out); err != nil {
 		t.Fatal(err)

@@ -77,7 +77,7 @@ func NewTraffic(shares []v1alpha1.TrafficShare, figures map[string]*v1alpha1.Rou
 	add := func(instances string, percent int32) {
 		sum := sums[instances]
 		calls := TopCalls{times: sum.Times}
-		calls.finish()
+		calls.computePercentiles()
 		entries = append(entries, TrafficEntry{Instances: instances, Percent: percent, Calls: sum.Times.Count, Errors: sum.Errors, P50: calls.P50, P99: calls.P99})
 	}
 	rest := int32(100)

@@ -12,10 +12,10 @@ import (
 
 // Versions is the output of the "version" command: the versions of the plugin, the operators and the routers.
 type Versions struct {
-	Client    string     `json:"client"`
-	Operators []Operator `json:"operators,omitempty"`
-	Clusters  []Routers  `json:"clusters,omitempty"`
-	Notes     []string   `json:"notes,omitempty"`
+	Client    string           `json:"client"`
+	Operators []Operator       `json:"operators,omitempty"`
+	Clusters  []RouterVersions `json:"clusters,omitempty"`
+	Notes     []string         `json:"notes,omitempty"`
 }
 
 // Operator is a Deployment of the operator.
@@ -29,17 +29,17 @@ type Operator struct {
 
 // RouterVersions holds the number of a WampCluster's routers that run each version. Routers that did not respond are counted
 // under "?".
-type Routers struct {
+type RouterVersions struct {
 	Namespace string         `json:"namespace"`
 	Name      string         `json:"name"`
 	Versions  map[string]int `json:"versions"`
 }
 
 // NewRouterVersions counts the cluster's routers by the version that they report.
-func NewRouters(c *routers.Cluster) Routers {
-	out := Routers{Namespace: c.Object.Namespace, Name: c.Object.Name, Versions: map[string]int{}}
+func NewRouterVersions(c *routers.Cluster) RouterVersions {
+	out := RouterVersions{Namespace: c.Object.Namespace, Name: c.Object.Name, Versions: map[string]int{}}
 	for _, r := range newRouters(c) {
-		if r.Heard {
+		if r.Responded {
 			out.Versions[r.Version]++
 		} else {
 			out.Versions["?"]++

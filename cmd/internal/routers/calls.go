@@ -24,23 +24,23 @@ type OpenCall struct {
 	Instance     string `json:"instance,omitempty"`
 	CalleeRouter string `json:"calleeRouter,omitempty"`
 
-	at view.OpenCall
+	reported view.OpenCall
 }
 
 // OpenCalls returns at most limit open calls whose URI contains text, the oldest first. It also returns the number of calls
 // cut off, and the error of each router that did not respond. An empty realm selects all realms.
-func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int) (calls []OpenCall, omitted int, trouble map[string]string) {
+func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int) (calls []OpenCall, omitted int, failures map[string]string) {
 	list := func() (map[string]*view.OpenCalls, map[string]string) {
-		return ask(all, func(r *Reader) (*view.OpenCalls, error) {
+		return queryAll(all, func(r *Reader) (*view.OpenCalls, error) {
 			answer := &view.OpenCalls{}
 			return answer, r.get(ctx, "/v1/calls", url.Values{"realm": {realm}, "procedure": {text}}, answer)
 		})
 	}
-	answers, trouble := list()
+	answers, failures := list()
 	for router, answer := range answers {
 		omitted += answer.Omitted
 		for _, c := range answer.Calls {
-			calls = append(calls, OpenCall{Realm: c.Realm, Procedure: c.Declared, AgeSeconds: c.AgeSeconds, Caller: c.Caller, Session: c.Session, Router: router, at: c})
+			calls = append(calls, OpenCall{Realm: c.Realm, Procedure: c.Declared, AgeSeconds: c.AgeSeconds, Caller: c.Caller, Session: c.Session, Router: router, reported: c})
 		}
 	}
 	slices.SortFunc(calls, func(a, b OpenCall) int { return cmp.Compare(b.AgeSeconds, a.AgeSeconds) })
@@ -58,11 +58,11 @@ func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int)
 		}
 	}
 	calls = slices.DeleteFunc(calls, func(c OpenCall) bool {
-		ended := c.CalleeRouter == "" && !open[c.at.Here]
+		ended := c.CalleeRouter == "" && !open[c.reported.Here]
 		return ended || c.CalleeRouter != "" && !strings.Contains(c.Procedure, text)
 	})
 	omitted += max(0, len(calls)-limit)
-	return calls[:min(len(calls), limit)], omitted, trouble
+	return calls[:min(len(calls), limit)], omitted, failures
 }
 
 // findCallees asks all routers which of the calls have been delivered to their callees, and fills in the callee's details in
@@ -70,16 +70,16 @@ func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int)
 func (all Readers) findCallees(ctx context.Context, calls []OpenCall) {
 	query := url.Values{}
 	for i := range calls {
-		query["call"] = append(query["call"], calls[i].at.Here, calls[i].at.Elsewhere)
+		query["call"] = append(query["call"], calls[i].reported.Here, calls[i].reported.Elsewhere)
 	}
-	answers, _ := ask(all, func(r *Reader) (*view.Deliveries, error) {
+	answers, _ := queryAll(all, func(r *Reader) (*view.Deliveries, error) {
 		answer := &view.Deliveries{}
 		return answer, r.get(ctx, "/v1/deliveries", query, answer)
 	})
 	for router, deliveries := range answers {
 		for i := range calls {
 			call := &calls[i]
-			delivery := cmp.Or((*deliveries)[call.at.Here], (*deliveries)[call.at.Elsewhere])
+			delivery := cmp.Or((*deliveries)[call.reported.Here], (*deliveries)[call.reported.Elsewhere])
 			if delivery != (view.Delivery{}) {
 				call.Procedure = delivery.Procedure
 				call.Running = delivery.Running

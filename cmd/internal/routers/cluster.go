@@ -23,9 +23,9 @@ type Cluster struct {
 	Pods []corev1.Pod
 	// States, Links and Errors are keyed by router name. States holds each router's reported state, and Links its
 	// connections to other routers, if its release reports them. Errors says why a router did not respond.
-	States  map[string]*v1alpha1.RouterState
-	Links   map[string]*v1alpha1.RouterLinks
-	Trouble map[string]string
+	States map[string]*v1alpha1.RouterState
+	Links  map[string]*v1alpha1.RouterLinks
+	Errors map[string]string
 	// Problems maps each router to the problems that it reports for procedures and services. Routers before 0.4.0 have no
 	// entry.
 	Problems map[string]*view.Problems
@@ -40,16 +40,16 @@ type Cluster struct {
 	// at different moments, so their list hashes can then differ even in a healthy cluster.
 	ListsKeepChanging bool
 	// QueryError says why none of the routers could be queried. It is empty if they were queried.
-	Silence string
+	QueryError string
 	// Realms, Procedures and Services hold the resources whose clusterRef names this cluster.
 	Realms     []v1alpha1.WampRealm
 	Procedures []v1alpha1.WampProcedure
 	Services   []v1alpha1.WampService
 	// IncompleteReason explains why Realms, Procedures or Services may lack entries. It is empty if they are complete.
-	Partial string
+	IncompleteReason string
 	// OperatorLastSeen is the last renewal of the operator's Lease for the namespace, if that Lease has expired. No status
 	// has been updated since. It is zero if an operator is active, or if that is unknown.
-	Renewed time.Time
+	OperatorLastSeen time.Time
 }
 
 // Standalone reports whether the routers were found without Kubernetes.
@@ -59,7 +59,7 @@ func (c *Cluster) Standalone() bool { return c.Addresses != nil }
 func (c *Cluster) Replicas() int32 { return ptr.Deref(c.Object.Spec.Replicas, 3) }
 
 // CalleeListsAgree reports whether all ready routers that responded have the same lists of callees.
-func (c *Cluster) Agree() bool {
+func (c *Cluster) CalleeListsAgree() bool {
 	hash := ""
 	for _, state := range c.States {
 		if !state.Router.Ready {

@@ -14,18 +14,18 @@ func (r *Reader) ended(ctx context.Context) (*view.EndedCalls, error) {
 
 // EndedCalls returns at most limit groups of failed or slow calls, filtered by selects and sorted by view.EndedCalls.Sort.
 // It also returns the number of groups cut off, and the error of each router that did not respond.
-func (all Readers) EndedCalls(ctx context.Context, selects func(*view.CallGroup) bool, limit int) (ended *view.EndedCalls, omitted int, trouble map[string]string) {
-	answers, trouble := ask(all, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
+func (all Readers) EndedCalls(ctx context.Context, selects func(*view.CallGroup) bool, limit int) (ended *view.EndedCalls, omitted int, failures map[string]string) {
+	answers, failures := queryAll(all, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
 	ended = view.MergeEndedCalls(answers)
 	ended.Groups = slices.DeleteFunc(ended.Groups, func(g view.CallGroup) bool { return !selects(&g) })
 	omitted = max(0, len(ended.Groups)-limit)
 	ended.Groups = ended.Groups[:len(ended.Groups)-omitted]
 	query := view.DeliveriesQuery(ended.Groups)
 	// Errors are ignored: they only leave the callee's instance name empty.
-	deliveries, _ := ask(all, func(r *Reader) (*view.Deliveries, error) {
+	deliveries, _ := queryAll(all, func(r *Reader) (*view.Deliveries, error) {
 		answer := &view.Deliveries{}
 		return answer, r.get(ctx, "/v1/deliveries", query, answer)
 	})
 	view.NameCallees(ended.Groups, deliveries)
-	return ended, omitted, trouble
+	return ended, omitted, failures
 }

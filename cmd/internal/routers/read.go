@@ -16,10 +16,10 @@ import (
 
 const (
 	// requestTimeout limits each request to a router's admin port.
-	patience = 10 * time.Second
+	requestTimeout = 10 * time.Second
 )
 
-var errPatience = fmt.Errorf("no answer within %s", patience)
+var errRequestTimeout = fmt.Errorf("no answer within %s", requestTimeout)
 
 // errUnknownPath means that the router answered 404, because its release does not have the requested endpoint.
 var errUnknownPath = errors.New("this router is older than the command")
@@ -33,7 +33,7 @@ type Port struct {
 	// Token returns the bearer token for a request. If it is nil, no token is sent.
 	Token func() string
 	// UnauthorizedMessage is the text of the error to return when the router answers 401.
-	Rejected string
+	UnauthorizedMessage string
 }
 
 // Reader is an HTTP client for one router's admin port. It reuses its connection between requests.
@@ -91,25 +91,25 @@ func (r *Reader) figures(ctx context.Context, of *view.ProcedureKey) (*v1alpha1.
 // get requests path and decodes the response into out. After a timeout, further calls fail immediately for requestTimeout. A
 // command makes several requests, and would otherwise wait for a frozen router in each of them.
 func (r *Reader) get(ctx context.Context, path string, query url.Values, out any) error {
-	if at := r.timedOut.Load(); at != nil && time.Since(*at) < patience {
-		return errPatience
+	if at := r.timedOut.Load(); at != nil && time.Since(*at) < requestTimeout {
+		return errRequestTimeout
 	}
 	err := r.read(ctx, path, query, out)
-	if errors.Is(err, errPatience) {
+	if errors.Is(err, errRequestTimeout) {
 		r.timedOut.Store(new(time.Now()))
 	}
 	return err
 }
 
 func (r *Reader) read(ctx context.Context, path string, query url.Values, out any) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, errPatience)
+	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, errRequestTimeout)
 	defer cancel()
 	err := view.Port(r.Request).Read(ctx, path+"?"+query.Encode(), out)
 	switch {
 	case view.HasStatus(err, http.StatusNotFound):
 		return errUnknownPath
 	case view.HasStatus(err, http.StatusUnauthorized):
-		return errors.New(r.port.Rejected)
+		return errors.New(r.port.UnauthorizedMessage)
 	}
 	return err
 }

@@ -22,15 +22,15 @@ func TestCommandWaitsOnceForAFrozenRouter(t *testing.T) {
 		for range 2 {
 			began := time.Now()
 			var c Cluster
-			all.Look(t.Context(), &c, Everything)
+			all.ReadCluster(t.Context(), &c, Everything)
 			_, trouble := all.Histories(t.Context())
-			if took := time.Since(began); took != patience {
-				t.Errorf("the requests took %v, want %v", took, patience)
+			if took := time.Since(began); took != requestTimeout {
+				t.Errorf("the requests took %v, want %v", took, requestTimeout)
 			}
-			if want := errPatience.Error(); c.Trouble["router-0"] != want || trouble["router-0"] != want {
-				t.Errorf("got %q and %q, want %q", c.Trouble, trouble, want)
+			if want := errRequestTimeout.Error(); c.Errors["router-0"] != want || trouble["router-0"] != want {
+				t.Errorf("got %q and %q, want %q", c.Errors, trouble, want)
 			}
-			time.Sleep(patience)
+			time.Sleep(requestTimeout)
 		}
 	})
 }

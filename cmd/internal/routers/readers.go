@@ -12,11 +12,11 @@ import (
 
 const (
 	// maxConcurrentRequests is the maximum number of routers that are queried at once.
-	together = 16
+	maxConcurrentRequests = 16
 	// While the routers' callee lists differ, they are read up to maxReads times, rereadDelay apart. The lists differ
 	// briefly whenever a callee registers or leaves.
-	looks = 3
-	again = 400 * time.Millisecond
+	maxReads    = 3
+	rereadDelay = 400 * time.Millisecond
 )
 
 // Readers maps the name of each router in a cluster to its Reader.
@@ -31,22 +31,22 @@ func (all Readers) Close() {
 
 // ReadCluster reads the routers' states, links, problems and ended calls into c. selection says which undeclared procedures
 // to include. It reads the states up to maxReads times while the routers' callee lists differ.
-func (all Readers) Look(ctx context.Context, c *Cluster, selection view.Selection) {
+func (all Readers) ReadCluster(ctx context.Context, c *Cluster, selection view.Selection) {
 	changes := 0
-	for look := 1; ; look++ {
+	for attempt := 1; ; attempt++ {
 		before := c.States
 		all.readStates(ctx, c, selection)
-		if look > 1 && allListsChanged(before, c.States) {
+		if attempt > 1 && allListsChanged(before, c.States) {
 			changes++
 		}
-		if look == looks || c.Agree() || !pause(ctx, again) {
+		if attempt == maxReads || c.CalleeListsAgree() || !pause(ctx, rereadDelay) {
 			break
 		}
 	}
-	c.ListsKeepChanging = changes == looks-1
-	c.Links = askHeard(all, c, func(r *Reader) (*v1alpha1.RouterLinks, error) { return r.links(ctx) })
-	c.Problems = askHeard(all, c, func(r *Reader) (*view.Problems, error) { return r.problems(ctx) })
-	c.Ended = askHeard(all, c, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
+	c.ListsKeepChanging = changes == maxReads-1
+	c.Links = queryResponding(all, c, func(r *Reader) (*v1alpha1.RouterLinks, error) { return r.links(ctx) })
+	c.Problems = queryResponding(all, c, func(r *Reader) (*view.Problems, error) { return r.problems(ctx) })
+	c.Ended = queryResponding(all, c, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
 }
 
 // allListsChanged reports whether the callee lists of each router have changed between two reads.
@@ -72,48 +72,48 @@ func pause(ctx context.Context, d time.Duration) bool {
 // Callees fetches the callees of one procedure from each router in c.States. It returns the responses by router name, and
 // ignores errors.
 func (all Readers) Callees(ctx context.Context, c *Cluster, key view.ProcedureKey) map[string]*v1alpha1.RouterCallees {
-	answers, _ := ask(all.heard(c), func(r *Reader) (*v1alpha1.RouterCallees, error) { return r.callees(ctx, key) })
+	answers, _ := queryAll(all.responding(c), func(r *Reader) (*v1alpha1.RouterCallees, error) { return r.callees(ctx, key) })
 	return answers
 }
 
 // Figures fetches each router's call statistics: for all declared procedures if of is nil, or else for that procedure and
 // its callees. The second result maps each router that did not respond to its error.
 func (all Readers) Figures(ctx context.Context, of *view.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string) {
-	return ask(all, func(r *Reader) (*v1alpha1.RouterFigures, error) { return r.figures(ctx, of) })
+	return queryAll(all, func(r *Reader) (*v1alpha1.RouterFigures, error) { return r.figures(ctx, of) })
 }
 
 // Histories fetches each router's recorded history of cluster changes. The second result maps each router that did not
 // respond to its error.
 func (all Readers) Histories(ctx context.Context) (map[string]*incidents.History, map[string]string) {
-	return ask(all, func(r *Reader) (*incidents.History, error) {
+	return queryAll(all, func(r *Reader) (*incidents.History, error) {
 		history := &incidents.History{}
 		return history, r.get(ctx, "/v1/history", nil, history)
 	})
 }
 
 // responding returns the readers of the routers that have an entry in c.States.
-func (all Readers) heard(c *Cluster) Readers {
-	heard := Readers{}
+func (all Readers) responding(c *Cluster) Readers {
+	result := Readers{}
 	for name, r := range all {
 		if c.States[name] != nil {
-			heard[name] = r
+			result[name] = r
 		}
 	}
-	return heard
+	return result
 }
 
 // queryResponding calls read for each router in c.States, and returns the responses. It skips a router that is too old to
 // have the endpoint. On any other error, it moves the router from c.States to c.Errors.
-func askHeard[T any](all Readers, c *Cluster, read func(*Reader) (*T, error)) map[string]*T {
-	answers, trouble := ask(all.heard(c), func(r *Reader) (*T, error) {
+func queryResponding[T any](all Readers, c *Cluster, read func(*Reader) (*T, error)) map[string]*T {
+	answers, reasons := queryAll(all.responding(c), func(r *Reader) (*T, error) {
 		answer, err := read(r)
 		if errors.Is(err, errUnknownPath) {
 			return nil, nil
 		}
 		return answer, err
 	})
-	for name, why := range trouble {
-		c.Trouble[name] = why
+	for name, why := range reasons {
+		c.Errors[name] = why
 		delete(c.States, name)
 	}
 	return answers
@@ -121,11 +121,11 @@ func askHeard[T any](all Readers, c *Cluster, read func(*Reader) (*T, error)) ma
 
 // queryAll calls read for every router, with limited concurrency. It returns the non-nil responses and the error texts, both
 // by router name.
-func ask[T any](all Readers, read func(*Reader) (*T, error)) (map[string]*T, map[string]string) {
-	answers, failures := view.AskAll(all, together, read)
-	trouble := map[string]string{}
+func queryAll[T any](all Readers, read func(*Reader) (*T, error)) (map[string]*T, map[string]string) {
+	answers, failures := view.AskAll(all, maxConcurrentRequests, read)
+	reasons := map[string]string{}
 	for name, err := range failures {
-		trouble[name] = err.Error()
+		reasons[name] = err.Error()
 	}
-	return answers, trouble
+	return answers, reasons
 }

@@ -10,14 +10,16 @@ import (
 )
 
 // maxSuggestions is the maximum number of procedures fetched for shell completion or for suggesting similar URIs.
-const fewNames = 1000
+const maxSuggestions = 1000
 
 // Everything selects all procedures. Its Limit also serves as a marker: with this Limit, all pages are fetched, not only the
 // first.
 var Everything = view.Selection{Limit: view.MaxPage}
 
 // Suggestions returns a selection of the first maxSuggestions procedures whose URI contains text.
-func Suggestions(text string) view.Selection { return view.Selection{Limit: fewNames, Text: text} }
+func Suggestions(text string) view.Selection {
+	return view.Selection{Limit: maxSuggestions, Text: text}
+}
 
 // state fetches a router's state: its services, its declared procedures, and the undeclared procedures that match selection.
 func (r *Reader) state(ctx context.Context, selection view.Selection) (*view.State, error) {
@@ -46,10 +48,10 @@ func (r *Reader) state(ctx context.Context, selection view.Selection) (*view.Sta
 // readStates reads each router's state into c. A router before 0.6.0 ignores selection and returns all procedures. All
 // procedures are then fetched from the other routers too, because merging drops a callee that its own router does not list.
 func (all Readers) readStates(ctx context.Context, c *Cluster, selection view.Selection) {
-	states, trouble := ask(all, func(r *Reader) (*view.State, error) { return r.state(ctx, selection) })
+	states, failures := queryAll(all, func(r *Reader) (*view.State, error) { return r.state(ctx, selection) })
 	c.States = map[string]*v1alpha1.RouterState{}
 	c.Totals = map[string]*view.Totals{}
-	c.Trouble = trouble
+	c.Errors = failures
 	c.ListsUndeclared = selection == Everything
 	for name, state := range states {
 		c.States[name] = &state.RouterState
@@ -71,19 +73,19 @@ func (all Readers) Find(ctx context.Context, c *Cluster, uri string) {
 	if c.Totals == nil {
 		return
 	}
-	heard := all.heard(c)
-	trouble := c.Trouble
-	heard.readStates(ctx, c, view.Selection{URI: uri})
-	if !c.knows(uri) {
-		heard.readStates(ctx, c, Suggestions(uri))
+	responding := all.responding(c)
+	failures := c.Errors
+	responding.readStates(ctx, c, view.Selection{URI: uri})
+	if !c.hasProcedureOrService(uri) {
+		responding.readStates(ctx, c, Suggestions(uri))
 	}
-	for name, why := range trouble {
-		c.Trouble[name] = why
+	for name, why := range failures {
+		c.Errors[name] = why
 	}
 }
 
 // hasProcedureOrService reports whether name is the URI of a procedure in c, or the name or ID of a service.
-func (c *Cluster) knows(name string) bool {
+func (c *Cluster) hasProcedureOrService(name string) bool {
 	for _, state := range c.States {
 		if slices.ContainsFunc(state.Procedures, func(p v1alpha1.RouterProcedureState) bool { return p.URI == name }) {
 			return true

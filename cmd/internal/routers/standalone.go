@@ -50,7 +50,7 @@ func NewStandalone(addresses []string, tokenFile string) (*Standalone, error) {
 		if err != nil || parsed.Host == "" || parsed.Scheme != "http" && parsed.Scheme != "https" {
 			return nil, fmt.Errorf("%q is not the address of an administration port: write HOST:PORT, such as router-0:9090", redact.Address(address))
 		}
-		s.byAddress[redact.Address(address)] = NewReader(Port{URL: base, Token: token, Rejected: rejected})
+		s.byAddress[redact.Address(address)] = NewReader(Port{URL: base, Token: token, UnauthorizedMessage: rejected})
 	}
 	return s, nil
 }
@@ -70,8 +70,8 @@ func (s *Standalone) Close() { s.byAddress.Close() }
 // Discover fetches the routers' names. It returns a Cluster with their addresses and their states without procedures, and a
 // Reader for each name. A router that has never responded is named by its address. Discover fails only if no router
 // responds.
-func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
-	states, trouble := ask(s.byAddress, func(r *Reader) (*v1alpha1.RouterState, error) {
+func (s *Standalone) Discover(ctx context.Context) (*Cluster, Readers, error) {
+	states, failures := queryAll(s.byAddress, func(r *Reader) (*v1alpha1.RouterState, error) {
 		state := &v1alpha1.RouterState{}
 		err := r.get(ctx, "/v1/state", url.Values{"procedures": {"none"}}, state)
 		if errors.Is(err, errUnknownPath) || err == nil && state.Router == nil {
@@ -81,11 +81,11 @@ func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
 	})
 	addresses := slices.Sorted(maps.Keys(s.byAddress))
 	if len(states) == 0 {
-		return nil, nil, fmt.Errorf("no router responds; %s: %s", addresses[0], trouble[addresses[0]])
+		return nil, nil, fmt.Errorf("no router responds; %s: %s", addresses[0], failures[addresses[0]])
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c := &Cluster{Addresses: map[string]string{}, Trouble: map[string]string{}, States: map[string]*v1alpha1.RouterState{}}
+	c := &Cluster{Addresses: map[string]string{}, Errors: map[string]string{}, States: map[string]*v1alpha1.RouterState{}}
 	readers := Readers{}
 	replicas := len(addresses)
 	for _, address := range addresses {
@@ -104,33 +104,33 @@ func (s *Standalone) Outline(ctx context.Context) (*Cluster, Readers, error) {
 		if state := states[address]; state != nil {
 			c.States[name] = state
 		}
-		if why := trouble[address]; why != "" {
-			c.Trouble[name] = why
+		if why := failures[address]; why != "" {
+			c.Errors[name] = why
 		}
 	}
 	c.Object.Spec.Replicas = new(int32(replicas))
 	return c, readers, nil
 }
 
-// StandaloneProblems returns the cluster-wide problems of routers that run without Kubernetes; see view.JudgeStandalone.
+// StandaloneProblems returns the cluster-wide problems of routers that run without Kubernetes; see view.EvaluateStandalone.
 func (c *Cluster) StandaloneProblems() []view.Problem {
-	return view.JudgeStandalone(c.States, int(c.Replicas())-len(c.Addresses))
+	return view.EvaluateStandalone(c.States, int(c.Replicas())-len(c.Addresses))
 }
 
 // ReadCluster discovers the routers, and reads their states and declarations. selection says which undeclared procedures to
 // include.
-func (s *Standalone) Look(ctx context.Context, selection view.Selection) (*Cluster, Readers, error) {
-	c, readers, err := s.Outline(ctx)
+func (s *Standalone) ReadCluster(ctx context.Context, selection view.Selection) (*Cluster, Readers, error) {
+	c, readers, err := s.Discover(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	readers.Look(ctx, c, selection)
-	readers.heard(c).Attach(ctx, c)
+	readers.ReadCluster(ctx, c, selection)
+	readers.responding(c).ReadDeclarations(ctx, c)
 	return c, readers, nil
 }
 
 // ReadDeclarations reads into c the declared realms, procedures and services from the first router that reports them.
-func (all Readers) Attach(ctx context.Context, c *Cluster) {
+func (all Readers) ReadDeclarations(ctx context.Context, c *Cluster) {
 	accepted := []metav1.Condition{{Type: v1alpha1.ConditionAccepted, Status: metav1.ConditionTrue}}
 	for _, name := range slices.SortedFunc(maps.Keys(all), CompareNames) {
 		var served view.Declarations
@@ -151,5 +151,5 @@ func (all Readers) Attach(ctx context.Context, c *Cluster) {
 		}
 		return
 	}
-	c.Partial = "The declared procedures and services are not known: routers before 0.4.0 do not report them"
+	c.IncompleteReason = "The declared procedures and services are not known: routers before 0.4.0 do not report them"
 }

@@ -26,7 +26,7 @@ func TestEachRequestHasTheCurrentToken(t *testing.T) {
 	}
 	defer all.Close()
 	write("new")
-	_, _, _ = all.Outline(t.Context()) // the port is no router
+	_, _, _ = all.Discover(t.Context()) // the port is no router
 	if got := <-sent; got != "Bearer new" {
 		t.Errorf("the request has %q", got)
 	}

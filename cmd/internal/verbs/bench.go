@@ -28,7 +28,7 @@ type bench struct {
 	load      loadgen.Generator
 }
 
-func benchCommand(t *tool, name string) *cobra.Command {
+func benchCommand(t *commandEnv, name string) *cobra.Command {
 	b := &bench{}
 	cmd := &cobra.Command{
 		Use:   "bench [PROCEDURE [ARGUMENT…]]",
@@ -65,7 +65,7 @@ Start it with --duration 0 before a rolling update to see what clients notice of
 			if len(args) > 0 {
 				b.procedure, b.args = args[0], nil
 				for _, a := range args[1:] {
-					b.args = append(b.args, plain(a))
+					b.args = append(b.args, parseArgument(a))
 				}
 			}
 			return b.run(t, cmd)
@@ -86,10 +86,10 @@ Start it with --duration 0 before a rolling update to see what clients notice of
 
 func echo(_ context.Context, call *client.Invocation) (any, error) { return call, nil }
 
-func (b *bench) run(t *tool, cmd *cobra.Command) error {
+func (b *bench) run(t *commandEnv, cmd *cobra.Command) error {
 	if b.procedure == "" {
 		for range b.callees {
-			c, err := t.lasting(cmd)
+			c, err := t.connectLongLived(cmd)
 			if err != nil {
 				return err
 			}
@@ -98,7 +98,7 @@ func (b *bench) run(t *tool, cmd *cobra.Command) error {
 				b.uri = fmt.Sprintf("com.wamp-bench.%d", c.Session().ID)
 			}
 			b.procedure = b.uri
-			ctx, cancel := t.within(cmd)
+			ctx, cancel := t.withTimeout(cmd)
 			_, err = c.Register(ctx, b.procedure, echo, client.Options{"invoke": "roundrobin"})
 			cancel()
 			if err != nil {
@@ -108,7 +108,7 @@ func (b *bench) run(t *tool, cmd *cobra.Command) error {
 	}
 	var callers []*client.Client
 	for range b.callers {
-		c, err := t.lasting(cmd)
+		c, err := t.connectLongLived(cmd)
 		if err != nil {
 			return err
 		}
@@ -131,13 +131,13 @@ func (b *bench) run(t *tool, cmd *cobra.Command) error {
 	})
 	b.report(t, cmd, ctx)
 	<-stopped
-	f := b.figures(b.load.Latencies(), time.Since(began))
+	f := b.stats(b.load.Latencies(), time.Since(began))
 	f.Total, f.Errors = true, b.load.Failures()
 	return (&printer{cmd: cmd, output: t.output}).total(&f)
 }
 
 // start starts the load: a fixed number of calls in flight for each caller or, with --rate, calls at a fixed rate.
-func (b *bench) start(t *tool, cmd *cobra.Command, callers []*client.Client) {
+func (b *bench) start(t *commandEnv, cmd *cobra.Command, callers []*client.Client) {
 	if b.rate == 0 {
 		for _, c := range callers {
 			for range b.inFlight {
@@ -157,7 +157,7 @@ func (b *bench) start(t *tool, cmd *cobra.Command, callers []*client.Client) {
 }
 
 // report prints a line of statistics at the interval b.every, until ctx is done.
-func (b *bench) report(t *tool, cmd *cobra.Command, ctx context.Context) {
+func (b *bench) report(t *commandEnv, cmd *cobra.Command, ctx context.Context) {
 	p := printer{cmd: cmd, output: t.output}
 	p.head()
 	tick := time.NewTicker(b.every)
@@ -171,7 +171,7 @@ func (b *bench) report(t *tool, cmd *cobra.Command, ctx context.Context) {
 		case <-tick.C:
 		}
 		now, counts := time.Now(), b.load.Latencies()
-		f := b.figures(counts.Since(before), now.Sub(last))
+		f := b.stats(counts.Since(before), now.Sub(last))
 		last, before = now, counts
 		p.line(&f, now.Sub(began))
 	}
@@ -179,9 +179,9 @@ func (b *bench) report(t *tool, cmd *cobra.Command, ctx context.Context) {
 
 // stats returns the rate and latencies of the calls in h, which were made during d. The count of failures covers the whole
 // run.
-func (b *bench) figures(h *loadgen.Histogram, d time.Duration) figures {
+func (b *bench) stats(h *loadgen.Histogram, d time.Duration) benchStats {
 	ms := func(q float64) float64 { return float64(h.Quantile(q).Microseconds()) / 1000 }
-	f := figures{
+	f := benchStats{
 		Seconds: d.Seconds(), Calls: h.Count, Rate: float64(h.Count) / d.Seconds(),
 		P50: ms(0.5), P90: ms(0.9), P99: ms(0.99), P999: ms(0.999), Max: ms(1),
 	}

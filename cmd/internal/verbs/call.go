@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-func callCommand(t *tool, name string) *cobra.Command {
-	var with arguments
+func callCommand(t *commandEnv, name string) *cobra.Command {
+	var with messageFlags
 	progress := false
 	all := false
 	instance := ""
@@ -42,12 +42,12 @@ a row for each, and ends with code 1 if one has failed.
 			if _, given := m.options["timeout"]; given && all {
 				return errors.New("--all does not take the option timeout: use --timeout")
 			}
-			c, err := t.quiet(cmd)
+			c, err := t.connectShortLived(cmd)
 			if err != nil {
 				return err
 			}
 			defer c.Close()
-			return with.each(cmd, m, func() error {
+			return with.sendEach(cmd, m, func() error {
 				list := m.list()
 				if all {
 					return t.callAll(cmd, c, args[0], list)
@@ -70,8 +70,8 @@ a row for each, and ends with code 1 if one has failed.
 }
 
 // call makes one call and prints its results.
-func (t *tool) call(cmd *cobra.Command, c *client.Client, procedure string, args []any, progress bool) error {
-	ctx, cancel := t.within(cmd)
+func (t *commandEnv) call(cmd *cobra.Command, c *client.Client, procedure string, args []any, progress bool) error {
+	ctx, cancel := t.withTimeout(cmd)
 	defer cancel()
 	var failed error
 	if progress {
@@ -93,8 +93,8 @@ func (t *tool) call(cmd *cobra.Command, c *client.Client, procedure string, args
 }
 
 // show prints the arguments of a message.
-func (t *tool) show(cmd *cobra.Command, m *client.Message) error {
-	if t.output.forScripts() {
+func (t *commandEnv) show(cmd *cobra.Command, m *client.Message) error {
+	if t.output.isStructured() {
 		return t.output.print(cmd.OutOrStdout(), m)
 	}
 	c, err := contentOf(m)

@@ -28,7 +28,7 @@ type outcomeFailure struct {
 }
 
 // callAll calls each worker of a pool, and prints the answers sorted by instance name.
-func (t *tool) callAll(cmd *cobra.Command, c *client.Client, procedure string, args []any) error {
+func (t *commandEnv) callAll(cmd *cobra.Command, c *client.Client, procedure string, args []any) error {
 	// Use the call option Timeout, not a context deadline: the router then reports whether a worker that timed out had
 	// received the call.
 	answers, err := c.CallAll(cmd.Context(), procedure, append(args, client.CallOptions{Timeout: t.timeout})...)
@@ -51,7 +51,7 @@ func (t *tool) callAll(cmd *cobra.Command, c *client.Client, procedure string, a
 		return err
 	}
 	if failed > 0 {
-		return &failedError{failed: failed, calls: uint64(len(outcomes))}
+		return &callsFailedError{failed: failed, calls: uint64(len(outcomes))}
 	}
 	return nil
 }
@@ -67,8 +67,8 @@ func outcomeOf(answer client.Outcome) (outcome, error) {
 	return o, err
 }
 
-func (t *tool) showOutcomes(cmd *cobra.Command, outcomes []outcome) error {
-	if t.output.forScripts() {
+func (t *commandEnv) showOutcomes(cmd *cobra.Command, outcomes []outcome) error {
+	if t.output.isStructured() {
 		return t.output.print(cmd.OutOrStdout(), outcomes)
 	}
 	rows := make([][]string, len(outcomes))
@@ -100,7 +100,7 @@ func (o *outcome) describe() (status, answer string) {
 // oneLine formats a JSON value for a table cell: a string without its quotes, and anything else as compact JSON.
 func oneLine(raw json.RawMessage) string {
 	if raw[0] == '"' {
-		return readable(raw)
+		return formatValue(raw)
 	}
 	return compact(raw)
 }

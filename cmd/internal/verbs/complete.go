@@ -45,9 +45,9 @@ func CompleteFlag(cmd *cobra.Command, flag string, words ...cobra.Completion) {
 }
 
 // completeFromRealm returns a completion function that joins the realm and offers the names that find returns.
-func (t *tool) fromRealm(find func(context.Context, *client.Client) []string) cobra.CompletionFunc {
+func (t *commandEnv) completeFromRealm(find func(context.Context, *client.Client) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		c, err := t.quiet(cmd)
+		c, err := t.connectShortLived(cmd)
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveError
 		}
@@ -59,13 +59,13 @@ func (t *tool) fromRealm(find func(context.Context, *client.Client) []string) co
 }
 
 // completeProcedures offers the URIs that can be called.
-func (t *tool) completeProcedures(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return FirstArgument(t.fromRealm(procedureNames))(cmd, args, word)
+func (t *commandEnv) completeProcedures(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return FirstArgument(t.completeFromRealm(procedureNames))(cmd, args, word)
 }
 
 // completeTopics offers the topics that have subscribers.
-func (t *tool) completeTopics(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return FirstArgument(t.fromRealm(topicNames))(cmd, args, word)
+func (t *commandEnv) completeTopics(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return FirstArgument(t.completeFromRealm(topicNames))(cmd, args, word)
 }
 
 func procedureNames(ctx context.Context, c *client.Client) (names []string) {
@@ -80,12 +80,12 @@ func procedureNames(ctx context.Context, c *client.Client) (names []string) {
 
 func topicNames(ctx context.Context, c *client.Client) []string {
 	var lists map[string][]uint64
-	if ask(ctx, c, &lists, "wamp.subscription.list") != nil {
+	if callMeta(ctx, c, &lists, "wamp.subscription.list") != nil {
 		return nil
 	}
-	names, _ := each(lists["exact"], func(id uint64) (string, error) {
+	names, _ := getAll(lists["exact"], func(id uint64) (string, error) {
 		var subscription struct{ URI string }
-		err := ask(ctx, c, &subscription, "wamp.subscription.get", id)
+		err := callMeta(ctx, c, &subscription, "wamp.subscription.get", id)
 		return subscription.URI, err
 	})
 	return names

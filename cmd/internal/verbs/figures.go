@@ -9,7 +9,7 @@ import (
 )
 
 // benchStats holds the call rate and latencies that "bench" prints for one interval, or for the whole run.
-type figures struct {
+type benchStats struct {
 	Seconds float64 `json:"seconds"`
 	Calls   uint64  `json:"calls"`
 	Rate    float64 `json:"callsPerSecond"`
@@ -33,16 +33,16 @@ type printer struct {
 const benchLine = "%8s  %10s  %9s  %9s  %9s  %9s  %9s  %8s\n"
 
 func (p *printer) head() {
-	if !p.output.forScripts() {
+	if !p.output.isStructured() {
 		fmt.Fprintf(p.cmd.OutOrStdout(), benchLine, "time", "calls/s", "p50", "p90", "p99", "p99.9", "max", "failed")
 	}
 }
 
 // line prints the statistics of one interval. at is the time since the benchmark started.
-func (p *printer) line(f *figures, at time.Duration) { p.print(f, at.Round(time.Second).String()) }
+func (p *printer) line(f *benchStats, at time.Duration) { p.print(f, at.Round(time.Second).String()) }
 
-func (p *printer) print(f *figures, at string) {
-	if p.output.forScripts() {
+func (p *printer) print(f *benchStats, at string) {
+	if p.output.isStructured() {
 		_ = p.output.print(p.cmd.OutOrStdout(), f)
 		return
 	}
@@ -50,18 +50,18 @@ func (p *printer) print(f *figures, at string) {
 }
 
 // total prints the statistics of the whole run. It returns an error if any call failed.
-func (p *printer) total(f *figures) error {
+func (p *printer) total(f *benchStats) error {
 	p.print(f, "all")
-	if !p.output.forScripts() {
+	if !p.output.isStructured() {
 		fmt.Fprintf(p.cmd.OutOrStdout(), "\n%d calls in %.1f s, %d failed\n", f.Calls+f.Failed, f.Seconds, f.Failed)
 	}
 	if f.Failed == 0 {
 		return nil
 	}
 	for _, reason := range sortedKeys(f.Errors) {
-		fmt.Fprintf(p.cmd.ErrOrStderr(), "%d calls ended in %s\n", f.Errors[reason], clean(reason))
+		fmt.Fprintf(p.cmd.ErrOrStderr(), "%d calls ended in %s\n", f.Errors[reason], sanitize(reason))
 	}
-	return &failedError{f.Failed, f.Calls + f.Failed}
+	return &callsFailedError{f.Failed, f.Calls + f.Failed}
 }
 
 func millis(ms float64) string {
@@ -91,9 +91,9 @@ func NewRelay(cmd *cobra.Command, output string) *Relay {
 // Line processes one line of the remote benchmark's output. A line that is not a statistics record is copied to standard
 // error.
 func (r *Relay) Line(line string) {
-	var f figures
+	var f benchStats
 	if json.Unmarshal([]byte(line), &f) != nil || f.Seconds <= 0 {
-		fmt.Fprintln(r.p.cmd.ErrOrStderr(), clean(line))
+		fmt.Fprintln(r.p.cmd.ErrOrStderr(), sanitize(line))
 		return
 	}
 	if !r.begun {

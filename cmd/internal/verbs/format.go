@@ -25,7 +25,7 @@ func (f format) check() error {
 }
 
 // isStructured reports whether the format is JSON or YAML.
-func (f format) forScripts() bool { return f == "json" || f == "yaml" }
+func (f format) isStructured() bool { return f == "json" || f == "yaml" }
 
 // print writes v as YAML if f is "yaml", and otherwise as JSON.
 func (f format) print(w io.Writer, v any) error {

@@ -31,20 +31,20 @@ const (
 )
 
 // messageFlags holds the flags --kwarg, --option and --lines, which determine the content of a WAMP message.
-type arguments struct {
+type messageFlags struct {
 	kwargs, options []string
 	lines           bool
 	// splitJSON is true if input in the JSON Lines format is sent as one message per line even without --lines.
 	splitJSON bool
 }
 
-func (a *arguments) flags(cmd *cobra.Command) {
+func (a *messageFlags) flags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVarP(&a.kwargs, "kwarg", "k", nil, "keyword argument, NAME=VALUE; may be repeated")
 	cmd.Flags().BoolVar(&a.lines, "lines", false, "send one message for each line of standard input, as it arrives")
 	a.optionFlag(cmd)
 }
 
-func (a *arguments) optionFlag(cmd *cobra.Command) {
+func (a *messageFlags) optionFlag(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&a.options, "option", nil, "option of the message, NAME=VALUE; may be repeated")
 }
 
@@ -67,7 +67,7 @@ func (m *message) list() []any {
 	return all
 }
 
-func (a *arguments) parse(cmd *cobra.Command, texts []string) (*message, error) {
+func (a *messageFlags) parse(cmd *cobra.Command, texts []string) (*message, error) {
 	m := &message{args: make([]any, len(texts)), kwargs: client.Kwargs{}, options: client.Options{}}
 	dashes := 0
 	add := func(text string, set func(any)) {
@@ -75,7 +75,7 @@ func (a *arguments) parse(cmd *cobra.Command, texts []string) (*message, error) 
 			m.fill = set
 			dashes++
 		} else {
-			set(checked(cmd, text))
+			set(parseArgumentWithWarning(cmd, text))
 		}
 	}
 	for i, text := range texts {
@@ -107,7 +107,7 @@ func (a *arguments) parse(cmd *cobra.Command, texts []string) (*message, error) 
 }
 
 // bindingOptions returns the options of a REGISTER or SUBSCRIBE.
-func (a *arguments) bindingOptions(cmd *cobra.Command, uri, match string) (client.Options, error) {
+func (a *messageFlags) bindingOptions(cmd *cobra.Command, uri, match string) (client.Options, error) {
 	m, err := a.parse(cmd, nil)
 	switch {
 	case err != nil:
@@ -131,7 +131,7 @@ func (a *arguments) bindingOptions(cmd *cobra.Command, uri, match string) (clien
 
 // sendEach stores each value from standard input in m, and calls send after each. If m does not use standard input, it calls
 // send once.
-func (a *arguments) each(cmd *cobra.Command, m *message, send func() error) error {
+func (a *messageFlags) sendEach(cmd *cobra.Command, m *message, send func() error) error {
 	if m.fill == nil {
 		return send()
 	}
@@ -159,7 +159,7 @@ func (a *arguments) each(cmd *cobra.Command, m *message, send func() error) erro
 		if line, ok := strings.CutSuffix(text, "\n"); ok {
 			text = strings.TrimSuffix(line, "\r")
 		}
-		m.fill(checked(cmd, text))
+		m.fill(parseArgumentWithWarning(cmd, text))
 	}
 	return send()
 }
@@ -183,7 +183,7 @@ func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) e
 		if strings.TrimSpace(line) == "" {
 			continue
 		}
-		m.fill(plain(line))
+		m.fill(parseArgument(line))
 		if err := send(); err != nil {
 			return &lineError{line: n, err: err}
 		}
@@ -268,7 +268,7 @@ func Interruptible[T any](ctx context.Context, read func() (T, error)) (T, error
 
 // parseArgument returns text as a JSON wamp.Value if it is valid JSON, as a string if it is other valid UTF-8, and otherwise
 // as bytes.
-func plain(text string) any {
+func parseArgument(text string) any {
 	if !utf8.ValidString(text) {
 		return []byte(text)
 	}
@@ -295,8 +295,8 @@ func unquoted(v any) any {
 func jsonError(text string) error { return json.Unmarshal([]byte(text), new(any)) }
 
 // parseArgumentWithWarning calls parseArgument, and prints a warning if text looks like JSON but is invalid.
-func checked(cmd *cobra.Command, text string) any {
-	v := plain(text)
+func parseArgumentWithWarning(cmd *cobra.Command, text string) any {
+	v := parseArgument(text)
 	if _, isText := v.(string); isText && strings.IndexAny(strings.TrimSpace(text), "{[") == 0 {
 		warn(cmd, "%.40q is sent as text, because it is not valid JSON: %v", text, jsonError(text))
 	}
@@ -304,5 +304,5 @@ func checked(cmd *cobra.Command, text string) any {
 }
 
 func warn(cmd *cobra.Command, format string, args ...any) {
-	fmt.Fprintln(cmd.ErrOrStderr(), "warning:", clean(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(cmd.ErrOrStderr(), "warning:", sanitize(fmt.Sprintf(format, args...)))
 }

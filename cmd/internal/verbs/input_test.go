@@ -13,7 +13,7 @@ func TestTimeoutNamesItsLine(t *testing.T) {
 	cmd.SetContext(t.Context())
 	err := eachLine(cmd, strings.NewReader("\n\nslow\n"), &message{fill: func(any) {}}, func() error { return context.DeadlineExceeded })
 	const want = "line 3: timed out waiting for an answer; see --timeout"
-	if Explained(err) != want || failureOf(err).Message != want || ExitCode(err) != Late {
-		t.Errorf("code %d: %s", ExitCode(err), Explained(err))
+	if FormatError(err) != want || failureOf(err).Message != want || ExitCode(err) != ExitTimeout {
+		t.Errorf("code %d: %s", ExitCode(err), FormatError(err))
 	}
 }

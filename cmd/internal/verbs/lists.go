@@ -18,7 +18,7 @@ import (
 )
 
 // maxConcurrentMetaCalls is the maximum number of meta API calls in flight at once.
-const askers = 64
+const maxConcurrentMetaCalls = 64
 
 // procedure is a result of wamp.registration.get, plus the number of callees.
 type procedure struct {
@@ -41,7 +41,7 @@ type session struct {
 }
 
 // callMeta calls a procedure of the router's meta API, and decodes its single result into the pointer into.
-func ask(ctx context.Context, c *client.Client, into any, procedure string, args ...any) error {
+func callMeta(ctx context.Context, c *client.Client, into any, procedure string, args ...any) error {
 	result, err := c.Call(ctx, procedure, args...)
 	if err == nil {
 		err = result.Decode(into)
@@ -53,7 +53,7 @@ func ask(ctx context.Context, c *client.Client, into any, procedure string, args
 }
 
 // getAll calls get for all ids concurrently. It skips registrations and sessions that no longer exist.
-func each[T any](ids []uint64, get func(id uint64) (T, error)) ([]T, error) {
+func getAll[T any](ids []uint64, get func(id uint64) (T, error)) ([]T, error) {
 	var all []T
 	var failed error
 	var mu sync.Mutex
@@ -63,14 +63,14 @@ func each[T any](ids []uint64, get func(id uint64) (T, error)) ([]T, error) {
 		todo <- id
 	}
 	close(todo)
-	for range min(askers, len(ids)) {
+	for range min(maxConcurrentMetaCalls, len(ids)) {
 		wait.Go(func() {
 			for id := range todo {
 				v, err := get(id)
 				mu.Lock()
 				if err == nil {
 					all = append(all, v)
-				} else if !gone(err) {
+				} else if !isNotFound(err) {
 					failed = err
 				}
 				mu.Unlock()
@@ -81,7 +81,7 @@ func each[T any](ids []uint64, get func(id uint64) (T, error)) ([]T, error) {
 	return all, failed
 }
 
-func gone(err error) bool {
+func isNotFound(err error) bool {
 	var e *client.Error
 	return errors.As(err, &e) && (e.URI == wamp.ErrNoSuchRegistration || e.URI == wamp.ErrNoSuchSession)
 }
@@ -89,16 +89,16 @@ func gone(err error) bool {
 // procedures returns all registrations of the realm, sorted.
 func procedures(ctx context.Context, c *client.Client) ([]procedure, error) {
 	var lists map[string][]uint64
-	if err := ask(ctx, c, &lists, "wamp.registration.list"); err != nil {
+	if err := callMeta(ctx, c, &lists, "wamp.registration.list"); err != nil {
 		return nil, err
 	}
 	var ids []uint64
 	for _, list := range lists {
 		ids = append(ids, list...)
 	}
-	all, err := each(ids, func(id uint64) (p procedure, err error) {
-		if err = ask(ctx, c, &p, "wamp.registration.get", id); err == nil {
-			err = ask(ctx, c, &p.Callees, "wamp.registration.count_callees", id)
+	all, err := getAll(ids, func(id uint64) (p procedure, err error) {
+		if err = callMeta(ctx, c, &p, "wamp.registration.get", id); err == nil {
+			err = callMeta(ctx, c, &p.Callees, "wamp.registration.count_callees", id)
 		}
 		return p, err
 	})
@@ -116,20 +116,20 @@ type list[T any] struct {
 }
 
 // command sets cmd.RunE to fetch and print the list, adds --timeout, and returns cmd.
-func (l list[T]) command(t *tool, cmd *cobra.Command) *cobra.Command {
+func (l list[T]) command(t *commandEnv, cmd *cobra.Command) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c, err := t.quiet(cmd)
+		c, err := t.connectShortLived(cmd)
 		if err != nil {
 			return err
 		}
 		defer c.Close()
-		ctx, cancel := t.within(cmd)
+		ctx, cancel := t.withTimeout(cmd)
 		defer cancel()
 		all, err := l.get(ctx, c, args)
 		if err != nil {
 			return err
 		}
-		if t.output.forScripts() {
+		if t.output.isStructured() {
 			return t.output.print(cmd.OutOrStdout(), append([]T{}, all...))
 		}
 		rows := make([][]string, 0, len(all))
@@ -142,7 +142,7 @@ func (l list[T]) command(t *tool, cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-func proceduresCommand(t *tool, name string) *cobra.Command {
+func proceduresCommand(t *commandEnv, name string) *cobra.Command {
 	return list[procedure]{
 		get: func(ctx context.Context, c *client.Client, args []string) ([]procedure, error) {
 			all, err := procedures(ctx, c)
@@ -153,7 +153,7 @@ func proceduresCommand(t *tool, name string) *cobra.Command {
 		},
 		head: []string{"PROCEDURE", "MATCH", "INVOKE", "CALLEES", "REGISTERED"},
 		row: func(_ *client.Client, p procedure) []string {
-			return []string{p.URI, p.Match, p.Invoke, strconv.Itoa(p.Callees), since(p.Created)}
+			return []string{p.URI, p.Match, p.Invoke, strconv.Itoa(p.Callees), formatAge(p.Created)}
 		},
 	}.command(t, &cobra.Command{
 		Use:   "procedures [TEXT]",
@@ -168,7 +168,7 @@ permission to call wamp.registration.`,
 }
 
 // formatAge returns the rounded age of an RFC 3339 timestamp, such as "5m ago", or "" if the timestamp is invalid.
-func since(moment string) string {
+func formatAge(moment string) string {
 	at, err := time.Parse(time.RFC3339, moment)
 	if err != nil {
 		return ""
@@ -188,17 +188,17 @@ func since(moment string) string {
 // sessions returns the sessions of the realm, sorted by authid and ID.
 func sessions(ctx context.Context, c *client.Client, _ []string) ([]session, error) {
 	var ids []uint64
-	if err := ask(ctx, c, &ids, "wamp.session.list"); err != nil {
+	if err := callMeta(ctx, c, &ids, "wamp.session.list"); err != nil {
 		return nil, err
 	}
-	all, err := each(ids, func(id uint64) (s session, err error) {
-		return s, ask(ctx, c, &s, "wamp.session.get", id)
+	all, err := getAll(ids, func(id uint64) (s session, err error) {
+		return s, callMeta(ctx, c, &s, "wamp.session.get", id)
 	})
 	slices.SortFunc(all, func(a, b session) int { return cmp.Or(strings.Compare(a.AuthID, b.AuthID), cmp.Compare(a.ID, b.ID)) })
 	return all, err
 }
 
-func sessionsCommand(t *tool, name string) *cobra.Command {
+func sessionsCommand(t *commandEnv, name string) *cobra.Command {
 	return list[session]{
 		get:  sessions,
 		head: []string{"SESSION", "AUTHID", "ROLE", "METHOD", "PEER", "NOTE"},

@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-func publishCommand(t *tool, name string) *cobra.Command {
-	with := arguments{splitJSON: true}
+func publishCommand(t *commandEnv, name string) *cobra.Command {
+	with := messageFlags{splitJSON: true}
 	cmd := &cobra.Command{
 		Use:     "publish TOPIC [ARGUMENT…]",
 		Aliases: []string{"pub"},
@@ -39,13 +39,13 @@ value on each line is one event for each line.
 				warn(cmd, "the event has no arguments; add - or --lines to publish standard input")
 			}
 			m.options["acknowledge"] = true
-			c, err := t.quiet(cmd)
+			c, err := t.connectShortLived(cmd)
 			if err != nil {
 				return err
 			}
 			defer c.Close()
-			return with.each(cmd, m, func() error {
-				ctx, cancel := t.within(cmd)
+			return with.sendEach(cmd, m, func() error {
+				ctx, cancel := t.withTimeout(cmd)
 				defer cancel()
 				return c.Publish(ctx, args[0], m.list()...)
 			})
@@ -76,9 +76,9 @@ func (e *missingEventsError) Error() string {
 
 func (e *missingEventsError) Unwrap() error { return context.DeadlineExceeded }
 
-func subscribeCommand(t *tool, name string) *cobra.Command {
-	var with arguments
-	match, most := "", 0
+func subscribeCommand(t *commandEnv, name string) *cobra.Command {
+	var with messageFlags
+	match, maxEvents := "", 0
 	cmd := &cobra.Command{
 		Use:     "subscribe TOPIC",
 		Aliases: []string{"sub"},
@@ -96,7 +96,7 @@ and otherwise reports a gap on standard error.`,
 			if err != nil {
 				return err
 			}
-			c, err := t.lasting(cmd)
+			c, err := t.connectLongLived(cmd)
 			if err != nil {
 				return err
 			}
@@ -105,30 +105,30 @@ and otherwise reports a gap on standard error.`,
 			var once sync.Once
 			end := func(err error) { once.Do(func() { done <- err }) }
 			var seen atomic.Int64
-			ctx, cancel := t.within(cmd)
+			ctx, cancel := t.withTimeout(cmd)
 			defer cancel()
 			sub, err := c.Follow(ctx, args[0], func(e *client.Event) {
-				if most > 0 && seen.Load() >= int64(most) {
+				if maxEvents > 0 && seen.Load() >= int64(maxEvents) {
 					return
 				}
-				if err := t.event(cmd, e); err != nil {
+				if err := t.printEvent(cmd, e); err != nil {
 					end(err)
 				}
-				if seen.Add(1) == int64(most) {
+				if seen.Add(1) == int64(maxEvents) {
 					end(nil)
 				}
 			}, func() { fmt.Fprintln(cmd.ErrOrStderr(), "gap: events may be missing") }, asked)
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "subscribed to %s at %s\n", clean(args[0]), redact.Address(c.Session().Address))
+			fmt.Fprintf(cmd.ErrOrStderr(), "subscribed to %s at %s\n", sanitize(args[0]), redact.Address(c.Session().Address))
 			var late <-chan time.Time
-			if most > 0 && cmd.Flags().Changed("timeout") {
+			if maxEvents > 0 && cmd.Flags().Changed("timeout") {
 				late = time.After(t.timeout)
 			}
 			select {
 			case <-late:
-				return &missingEventsError{got: seen.Load(), want: most, after: t.timeout}
+				return &missingEventsError{got: seen.Load(), want: maxEvents, after: t.timeout}
 			case err := <-done:
 				return err
 			case <-sub.Done():
@@ -140,7 +140,7 @@ and otherwise reports a gap on standard error.`,
 	}
 	matchFlag(cmd, &match)
 	with.optionFlag(cmd)
-	cmd.Flags().IntVar(&most, "count", 0, "exit after this many events")
+	cmd.Flags().IntVar(&maxEvents, "count", 0, "exit after this many events")
 	t.timeoutFlag(cmd)
 	cmd.Flag("timeout").Usage = "how long to wait for the subscription and, if given with --count, for the events"
 	return cmd
@@ -151,20 +151,20 @@ func matchFlag(cmd *cobra.Command, match *string) {
 	CompleteFlag(cmd, "match", "exact", "prefix", "wildcard")
 }
 
-func (t *tool) event(cmd *cobra.Command, e *client.Event) error {
+func (t *commandEnv) printEvent(cmd *cobra.Command, e *client.Event) error {
 	c, err := contentOf(&e.Message)
 	if err != nil {
 		return err
 	}
-	if t.output.forScripts() {
+	if t.output.isStructured() {
 		return t.output.print(cmd.OutOrStdout(), event{Topic: e.Topic, Publication: e.Publication, content: c})
 	}
-	return printLine(cmd.OutOrStdout(), time.Now().Format(time.TimeOnly)+"  "+clean(e.Topic)+"  "+strings.Join(c.inLine(), "  "))
+	return printLine(cmd.OutOrStdout(), time.Now().Format(time.TimeOnly)+"  "+sanitize(e.Topic)+"  "+strings.Join(c.compactArguments(), "  "))
 }
 
 // compactArguments returns each argument as compact JSON, so that the arguments stay distinguishable when printed on one
 // line.
-func (c *content) inLine() []string {
+func (c *content) compactArguments() []string {
 	words := make([]string, 0, len(c.Args)+len(c.Kwargs))
 	for _, a := range c.Args {
 		words = append(words, compact(a))

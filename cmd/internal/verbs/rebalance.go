@@ -13,7 +13,7 @@ import (
 
 const (
 	// reconnectTimeout is how long "rebalance" waits for disconnected clients to reconnect.
-	returnWait = 15 * time.Second
+	reconnectTimeout = 15 * time.Second
 	// Rebalancing gives up after maxIdleRounds rounds without improvement, once those rounds have moved at least
 	// maxIdleMoves clients per router. With fewer moves, all clients could have returned to full routers by chance.
 	maxIdleRounds, maxIdleMoves = 5, 20
@@ -21,12 +21,12 @@ const (
 
 // distribution is the result of wamp.session.rebalance: the number of sessions on each router, and the number of clients
 // that were asked to move.
-type spread struct {
+type distribution struct {
 	Sessions map[string]int `json:"sessions"`
 	Asked    int            `json:"asked"`
 }
 
-func (s spread) total() (n int) {
+func (s distribution) total() (n int) {
 	for _, sessions := range s.Sessions {
 		n += sessions
 	}
@@ -34,7 +34,7 @@ func (s spread) total() (n int) {
 }
 
 // excess returns the total number of sessions by which routers exceed 105 % of the mean session count.
-func (s spread) excess() (n int) {
+func (s distribution) excess() (n int) {
 	for _, sessions := range s.Sessions {
 		mean := (s.total() + len(s.Sessions) - 1) / len(s.Sessions)
 		n += max(0, sessions-mean-mean/20)
@@ -42,15 +42,15 @@ func (s spread) excess() (n int) {
 	return n
 }
 
-func (s spread) String() string {
+func (s distribution) String() string {
 	var words []string
 	for _, name := range slices.Sorted(maps.Keys(s.Sessions)) {
-		words = append(words, fmt.Sprintf("%s: %d", clean(name), s.Sessions[name]))
+		words = append(words, fmt.Sprintf("%s: %d", sanitize(name), s.Sessions[name]))
 	}
 	return strings.Join(words, "  ")
 }
 
-func rebalanceCommand(t *tool, name string) *cobra.Command {
+func rebalanceCommand(t *commandEnv, name string) *cobra.Command {
 	rate := 0
 	cmd := &cobra.Command{
 		Use:   "rebalance",
@@ -65,13 +65,13 @@ if clients do not connect again. The role needs the permission to call wamp.sess
 			if rate < 1 {
 				return fmt.Errorf("--rate %d: must be at least 1", rate)
 			}
-			c, err := t.quiet(cmd)
+			c, err := t.connectShortLived(cmd)
 			if err != nil {
 				return err
 			}
 			defer c.Close()
-			move := func(limit int) (s spread, err error) {
-				ctx, cancel := t.within(cmd)
+			move := func(limit int) (s distribution, err error) {
+				ctx, cancel := t.withTimeout(cmd)
 				defer cancel()
 				var args []any
 				if limit > 0 {
@@ -83,8 +83,8 @@ if clients do not connect again. The role needs the permission to call wamp.sess
 				}
 				return s, err
 			}
-			return rebalance(cmd.Context(), rate, move, func(s spread) error {
-				if t.output.forScripts() {
+			return rebalance(cmd.Context(), rate, move, func(s distribution) error {
+				if t.output.isStructured() {
 					return t.output.print(cmd.OutOrStdout(), map[string]any{"sessions": s.Sessions})
 				}
 				return printLine(cmd.OutOrStdout(), s.String())
@@ -98,13 +98,13 @@ if clients do not connect again. The role needs the permission to call wamp.sess
 
 // rebalance moves up to rate clients per round until the sessions are spread evenly. It needs several rounds, because a load
 // balancer sends some clients back to their old router.
-func rebalance(ctx context.Context, rate int, move func(limit int) (spread, error), show func(spread) error) error {
+func rebalance(ctx context.Context, rate int, move func(limit int) (distribution, error), show func(distribution) error) error {
 	now, err := move(0)
 	if err != nil {
 		return err
 	}
 	fewest := now.total() - now.total()/20 // allow for 5 % of the clients leaving for other reasons
-	var before spread
+	var before distribution
 	for best, idle, moves := now.excess(), 0, 0; ; idle, moves = idle+1, moves+before.Asked {
 		if err := show(now); err != nil || now.excess() == 0 {
 			return err
@@ -119,8 +119,8 @@ func rebalance(ctx context.Context, rate int, move func(limit int) (spread, erro
 			return err
 		}
 		for waited := time.Duration(0); waited == 0 || before.Asked > 0 && now.total() < max(fewest, before.total()-before.Asked/10); waited += time.Second {
-			if waited == returnWait {
-				return fmt.Errorf("stopped: %s did not connect again within %v", plural(before.total()-now.total(), "client"), returnWait)
+			if waited == reconnectTimeout {
+				return fmt.Errorf("stopped: %s did not connect again within %v", plural(before.total()-now.total(), "client"), reconnectTimeout)
 			}
 			select {
 			case <-ctx.Done():

@@ -25,8 +25,8 @@ func TestRebalanceRounds(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			sessions, moves, began := map[string]int{"a": 0, "b": 119, "c": 181}, 0, time.Now()
-			err := rebalance(t.Context(), c.rate, func(limit int) (spread, error) {
-				s := spread{Sessions: maps.Clone(sessions)}
+			err := rebalance(t.Context(), c.rate, func(limit int) (distribution, error) {
+				s := distribution{Sessions: maps.Clone(sessions)}
 				for _, from := range []string{"c", "b"} {
 					for range min(s.Sessions[from]-100, limit-s.Asked) {
 						s.Asked, moves = s.Asked+1, moves+1
@@ -37,7 +37,7 @@ func TestRebalanceRounds(t *testing.T) {
 					}
 				}
 				return s, nil
-			}, func(spread) error { return nil })
+			}, func(distribution) error { return nil })
 			if !strings.Contains(fmt.Sprint(err), c.want) || err == nil && sessions["a"] < 90 {
 				t.Errorf("%s: ended at %v with %v, want %s", name, sessions, err, c.want)
 			}
@@ -50,11 +50,11 @@ func TestRebalanceRounds(t *testing.T) {
 
 func TestRebalanceReportsOneClientInTheSingular(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		stuck := spread{Sessions: map[string]int{"a": 0, "b": 1}}
+		stuck := distribution{Sessions: map[string]int{"a": 0, "b": 1}}
 		for stuck.excess() == 0 && stuck.total() < 100 {
 			stuck.Sessions["b"]++
 		}
-		err := rebalance(t.Context(), 1, func(int) (spread, error) { return stuck, nil }, func(spread) error { return nil })
+		err := rebalance(t.Context(), 1, func(int) (distribution, error) { return stuck, nil }, func(distribution) error { return nil })
 		if !strings.HasPrefix(fmt.Sprint(err), "1 client could not be moved") {
 			t.Errorf("ended with %v", err)
 		}

@@ -24,19 +24,19 @@ import (
 
 const (
 	// shutdownTimeout is how long running calls may take to finish after the command is interrupted.
-	farewell = 10 * time.Second
+	shutdownTimeout = 10 * time.Second
 	// duplicateSignalWindow is how long further signals are ignored after the first. timeout(1) signals its child and then
 	// its process group, so the same signal arrives twice.
-	sameStop = 500 * time.Millisecond
+	duplicateSignalWindow = 500 * time.Millisecond
 	// maxOutputBytes limits the standard output of a program that answers a call. More output makes the call fail.
-	mostOutput = 16 << 20
+	maxOutputBytes = 16 << 20
 	// maxStderrBytes is how much of the end of a failed program's standard error is sent to the caller.
-	errorText = 1024
+	maxStderrBytes = 1024
 )
 
 // responder holds the state of the "register" command, and answers its calls.
-type answering struct {
-	t        *tool
+type responder struct {
+	env      *commandEnv
 	cmd      *cobra.Command
 	program  []string
 	values   client.Args
@@ -44,17 +44,17 @@ type answering struct {
 	quiet    bool
 	parallel chan struct{}
 
-	print sync.Mutex
-	seen  int
-	most  int
-	done  chan struct{}
+	printMu  sync.Mutex
+	answered int
+	maxCalls int
+	done     chan struct{}
 	// stdoutErr receives the first broken-pipe error from standard output.
-	unwritable chan error
+	stdoutErr chan error
 }
 
-func registerCommand(t *tool, name string) *cobra.Command {
-	a := &answering{t: t, done: make(chan struct{}), unwritable: make(chan error, 1)}
-	var with arguments
+func registerCommand(t *commandEnv, name string) *cobra.Command {
+	a := &responder{env: t, done: make(chan struct{}), stdoutErr: make(chan error, 1)}
+	var with messageFlags
 	var values []string
 	match, invoke, parallel := "", "", 0
 	cmd := &cobra.Command{
@@ -71,7 +71,7 @@ command line. If it fails, the caller gets wamp.error.runtime_error with the end
   ` + name + ` register com.example.open --value true
   ` + name + ` register com.example.echo --echo --invoke roundrobin`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			dash := cmd.ArgsLenAtDash() - t.behind
+			dash := cmd.ArgsLenAtDash() - t.leadingArgs
 			if len(args) == 0 || dash == 0 || dash < 0 && len(args) > 1 || dash > 1 {
 				return errors.New("expected one procedure, optionally followed by -- PROGRAM")
 			}
@@ -90,7 +90,7 @@ command line. If it fails, the caller gets wamp.error.runtime_error with the end
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a.cmd, a.program, a.parallel = cmd, args[1:], make(chan struct{}, max(parallel, 1))
 			for _, v := range values {
-				a.values = append(a.values, checked(cmd, v))
+				a.values = append(a.values, parseArgumentWithWarning(cmd, v))
 			}
 			if len(a.program) > 0 {
 				if _, err := exec.LookPath(a.program[0]); err != nil {
@@ -115,7 +115,7 @@ command line. If it fails, the caller gets wamp.error.runtime_error with the end
 	f.StringVar(&invoke, "invoke", "", "invocation policy: single, roundrobin, random, first or last")
 	CompleteFlag(cmd, "invoke", "single", "roundrobin", "random", "first", "last")
 	f.IntVar(&parallel, "parallel", runtime.NumCPU(), "maximum number of programs that run at once; further calls wait")
-	f.IntVar(&a.most, "count", 0, "exit after this many calls")
+	f.IntVar(&a.maxCalls, "count", 0, "exit after this many calls")
 	f.BoolVarP(&a.quiet, "quiet", "q", false, "print no line for each call")
 	f.StringVar(&t.instance, "instance", "", "name of this callee, for switchover and spec.failover of a WampProcedure")
 	t.timeoutFlag(cmd)
@@ -123,8 +123,8 @@ command line. If it fails, the caller gets wamp.error.runtime_error with the end
 	return cmd
 }
 
-func (a *answering) run(procedure string, options client.Options) error {
-	c, err := a.t.lasting(a.cmd)
+func (a *responder) run(procedure string, options client.Options) error {
+	c, err := a.env.connectLongLived(a.cmd)
 	if err != nil {
 		return err
 	}
@@ -133,25 +133,25 @@ func (a *answering) run(procedure string, options client.Options) error {
 	defer deliverSignal()
 	defer a.awaitPrograms()
 	defer c.Close()
-	ctx, cancel := a.t.within(a.cmd)
+	ctx, cancel := a.env.withTimeout(a.cmd)
 	defer cancel()
 	r, err := c.Register(ctx, procedure, a.answer, options)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.cmd.ErrOrStderr(), "registered %s at %s\n", clean(procedure), redact.Address(c.Session().Address))
-	if a.t.instance != "" {
-		reportActive(ctx, a.cmd, r, a.t.instance)
+	fmt.Fprintf(a.cmd.ErrOrStderr(), "registered %s at %s\n", sanitize(procedure), redact.Address(c.Session().Address))
+	if a.env.instance != "" {
+		reportActive(ctx, a.cmd, r, a.env.instance)
 	}
 	select {
 	case <-r.Done():
 		return fmt.Errorf("the registration ended: %w", r.Err())
-	case err := <-a.unwritable:
+	case err := <-a.stdoutErr:
 		return fmt.Errorf("printing a call: %w", err)
 	case <-a.done:
 	case <-a.cmd.Context().Done():
 	}
-	ending, stop := context.WithTimeout(context.Background(), farewell)
+	ending, stop := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer stop()
 	var watching sync.WaitGroup
 	watching.Go(func() { a.cancelOnSecondSignal(ending, stop) })
@@ -162,11 +162,11 @@ func (a *answering) run(procedure string, options client.Options) error {
 }
 
 // cancelOnSecondSignal calls cancel when the command is interrupted again. It returns when ctx ends.
-func (a *answering) cancelOnSecondSignal(ctx context.Context, cancel context.CancelFunc) {
+func (a *responder) cancelOnSecondSignal(ctx context.Context, cancel context.CancelFunc) {
 	select {
 	case <-ctx.Done():
 		return
-	case <-time.After(sameStop):
+	case <-time.After(duplicateSignalWindow):
 	}
 	interrupted, release := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer release()
@@ -178,7 +178,7 @@ func (a *answering) cancelOnSecondSignal(ctx context.Context, cancel context.Can
 }
 
 // awaitPrograms waits until the child processes of canceled calls have exited, so that none outlives the command.
-func (a *answering) awaitPrograms() {
+func (a *responder) awaitPrograms() {
 	for range cap(a.parallel) {
 		a.parallel <- struct{}{}
 	}
@@ -191,7 +191,7 @@ type call struct {
 	Error string `json:"error,omitempty"`
 }
 
-func (a *answering) answer(ctx context.Context, i *client.Invocation) (any, error) {
+func (a *responder) answer(ctx context.Context, i *client.Invocation) (any, error) {
 	what := call{Procedure: i.Procedure}
 	var err error
 	if what.content, err = contentOf(&i.Message); err != nil {
@@ -207,34 +207,34 @@ func (a *answering) answer(ctx context.Context, i *client.Invocation) (any, erro
 	if err != nil {
 		what.Error = err.Error()
 	}
-	a.note(&what)
+	a.recordCall(&what)
 	return result, err
 }
 
 // recordCall prints an answered call unless --quiet is set, and closes a.done when --count is reached.
-func (a *answering) note(c *call) {
-	a.print.Lock()
-	defer a.print.Unlock()
+func (a *responder) recordCall(c *call) {
+	a.printMu.Lock()
+	defer a.printMu.Unlock()
 	var err error
-	if !a.quiet && a.t.output.forScripts() {
-		err = a.t.output.print(a.cmd.OutOrStdout(), c)
+	if !a.quiet && a.env.output.isStructured() {
+		err = a.env.output.print(a.cmd.OutOrStdout(), c)
 	} else if !a.quiet {
-		line := append([]string{time.Now().Format(time.TimeOnly), c.Procedure}, c.inLine()...)
+		line := append([]string{time.Now().Format(time.TimeOnly), c.Procedure}, c.compactArguments()...)
 		if c.Error != "" {
 			line = append(line, "failed: "+c.Error)
 		}
-		_, err = fmt.Fprintln(a.cmd.OutOrStdout(), clean(strings.Join(line, "  ")))
+		_, err = fmt.Fprintln(a.cmd.OutOrStdout(), sanitize(strings.Join(line, "  ")))
 	}
-	if errors.Is(err, syscall.EPIPE) && len(a.unwritable) == 0 {
-		a.unwritable <- err
+	if errors.Is(err, syscall.EPIPE) && len(a.stdoutErr) == 0 {
+		a.stdoutErr <- err
 	}
-	if a.seen++; a.seen == a.most {
+	if a.answered++; a.answered == a.maxCalls {
 		close(a.done)
 	}
 }
 
 // execute runs the user's program to answer a call. The program is killed if the call is canceled.
-func (a *answering) execute(ctx context.Context, c call) (any, error) {
+func (a *responder) execute(ctx context.Context, c call) (any, error) {
 	select {
 	case a.parallel <- struct{}{}:
 		defer func() { <-a.parallel }()
@@ -245,28 +245,28 @@ func (a *answering) execute(ctx context.Context, c call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, said := limited{most: mostOutput}, limited{most: errorText, last: true}
+	out, stderr := limitedBuffer{limit: maxOutputBytes}, limitedBuffer{limit: maxStderrBytes, keepTail: true}
 	program := exec.CommandContext(ctx, a.program[0], a.program[1:]...)
-	program.Stdin, program.Stdout, program.Stderr = bytes.NewReader(input), &out, &said
+	program.Stdin, program.Stdout, program.Stderr = bytes.NewReader(input), &out, &stderr
 	isolate(program)
 	program.WaitDelay = time.Second
 	err = program.Run()
 	if errors.Is(err, exec.ErrWaitDelay) && ctx.Err() == nil { // the program itself has exited with 0
-		a.print.Lock()
+		a.printMu.Lock()
 		warn(a.cmd, "a child of the program keeps its output open; later output is not part of the result")
-		a.print.Unlock()
+		a.printMu.Unlock()
 	} else if err != nil {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		text := strings.TrimSpace(string(said.b))
+		text := strings.TrimSpace(string(stderr.b))
 		if text == "" {
 			text = err.Error()
 		}
 		return nil, errors.New(text)
 	}
-	if out.over {
-		return nil, fmt.Errorf("the program printed more than %d MiB", mostOutput>>20)
+	if out.truncated {
+		return nil, fmt.Errorf("the program printed more than %d MiB", maxOutputBytes>>20)
 	}
 	if !utf8.Valid(out.b) {
 		return out.b, nil
@@ -275,25 +275,25 @@ func (a *answering) execute(ctx context.Context, c call) (any, error) {
 	if text == "" {
 		return nil, nil
 	}
-	return plain(text), nil
+	return parseArgument(text), nil
 }
 
 // limitedBuffer is a writer that keeps at most limit bytes: the first ones, or the last ones if keepTail is set.
-type limited struct {
-	b    []byte
-	most int
-	last bool
-	over bool
+type limitedBuffer struct {
+	b         []byte
+	limit     int
+	keepTail  bool
+	truncated bool
 }
 
-func (l *limited) Write(b []byte) (int, error) {
+func (l *limitedBuffer) Write(b []byte) (int, error) {
 	l.b = append(l.b, b...)
-	if extra := len(l.b) - l.most; extra > 0 {
-		l.over = true
-		if l.last {
+	if extra := len(l.b) - l.limit; extra > 0 {
+		l.truncated = true
+		if l.keepTail {
 			l.b = append(l.b[:0], l.b[extra:]...)
 		} else {
-			l.b = l.b[:l.most]
+			l.b = l.b[:l.limit]
 		}
 	}
 	return len(b), nil

@@ -20,7 +20,7 @@ const (
 	longestSwitchover = 5 * time.Minute
 )
 
-func switchoverCommand(t *tool, name string) *cobra.Command {
+func switchoverCommand(t *commandEnv, name string) *cobra.Command {
 	var to, match, service string
 	var force bool
 	var timeout time.Duration
@@ -66,7 +66,7 @@ The role needs permission to call ` + switchoverURI + `.`,
 				}
 				request["timeout"], wait = timeout.Milliseconds(), timeout
 			}
-			c, err := t.quiet(cmd)
+			c, err := t.connectShortLived(cmd)
 			if err != nil {
 				return err
 			}
@@ -75,7 +75,7 @@ The role needs permission to call ` + switchoverURI + `.`,
 			ctx, cancel := context.WithTimeout(cmd.Context(), wait+30*time.Second)
 			defer cancel()
 			var result json.RawMessage
-			err = ask(ctx, c, &result, switchoverURI, arguments...)
+			err = callMeta(ctx, c, &result, switchoverURI, arguments...)
 			switch {
 			case err != nil && cmd.Context().Err() != nil:
 				// The client has sent CANCEL, and the end of its session cancels the switchover too.
@@ -85,7 +85,7 @@ The role needs permission to call ` + switchoverURI + `.`,
 				return fmt.Errorf("switchover needs wamp-router 0.3.0 or later: %w", err)
 			case err != nil:
 				return err
-			case t.output.forScripts():
+			case t.output.isStructured():
 				return t.output.print(cmd.OutOrStdout(), result)
 			}
 			return printSwitched(cmd, result)
@@ -95,7 +95,7 @@ The role needs permission to call ` + switchoverURI + `.`,
 	f := cmd.Flags()
 	f.StringVar(&service, "service", "", "NAME or NAMESPACE/NAME of a WampService, in place of a procedure")
 	f.StringVar(&to, "to", "", "instance, AUTHID@ADDRESS or session id of the standby; if unset, the next one")
-	CompleteFlagWith(cmd, "to", t.fromRealm(instanceNames))
+	CompleteFlagWith(cmd, "to", t.completeFromRealm(instanceNames))
 	f.DurationVar(&timeout, "timeout", 0, "how long the active callee may take to finish; if unset, failover.finishWithin of the declaration")
 	f.BoolVar(&force, "force", false, "switch after the timeout even if calls are still running, and to a standby that lacks procedures")
 	return cmd
@@ -116,7 +116,7 @@ func printSwitched(cmd *cobra.Command, result json.RawMessage) error {
 	if s.From.Session == s.To.Session {
 		line = s.To.Name + " is already active"
 	}
-	return printLine(cmd.OutOrStdout(), clean(line))
+	return printLine(cmd.OutOrStdout(), sanitize(line))
 }
 
 // reportActive prints a line whenever the callee becomes active or standby. It prints nothing under policies that share the
@@ -129,7 +129,7 @@ func reportActive(ctx context.Context, cmd *cobra.Command, r *client.Registratio
 			state = "active"
 		}
 		if state != last && cmd.Context().Err() == nil {
-			fmt.Fprintln(cmd.ErrOrStderr(), clean(instance), "is", state)
+			fmt.Fprintln(cmd.ErrOrStderr(), sanitize(instance), "is", state)
 		}
 		last = state
 	})

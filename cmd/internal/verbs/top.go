@@ -19,7 +19,7 @@ import (
 )
 
 // maxTopRows is the maximum number of rows in the topic table and the procedure table of "top".
-const screen = 15
+const maxTopRows = 15
 
 // topic holds the event count and rate that "top" has observed for one topic.
 type topic struct {
@@ -27,7 +27,7 @@ type topic struct {
 	Rate   float64 `json:"eventsPerSecond"`
 	Events uint64  `json:"events"`
 
-	before uint64
+	previousEvents uint64
 }
 
 // WatchCalls starts to sample call statistics for "top": of the whole realm or, if uri is set, of that procedure and its
@@ -45,15 +45,15 @@ type CallWatch interface {
 type Table interface{ Write(w io.Writer) error }
 
 // realmView holds the data that one refresh of "top" shows.
-type view struct {
-	Sessions   int         `json:"sessions"`
-	Answer     float64     `json:"answerms"`
-	Procedures []procedure `json:"procedures"`
-	Topics     []topic     `json:"topics"`
+type realmView struct {
+	Sessions       int         `json:"sessions"`
+	ResponseMillis float64     `json:"answerms"`
+	Procedures     []procedure `json:"procedures"`
+	Topics         []topic     `json:"topics"`
 	// Calls holds the call statistics. It is nil if no admin addresses are configured.
 	Calls Table `json:"calls,omitempty"`
 	// Note says why no topics are shown. It is empty if they are shown.
-	Blind string `json:"note,omitempty"`
+	Note string `json:"note,omitempty"`
 }
 
 // callsView is the output of "top" when it can read the admin ports but cannot join or query the realm.
@@ -69,12 +69,12 @@ func newCallsView(ctx context.Context, calls CallWatch, cause error) *callsView 
 
 // Write implements Table.
 func (v *callsView) Write(w io.Writer) error {
-	fmt.Fprintf(w, "%s\n\n", clean(v.Note))
+	fmt.Fprintf(w, "%s\n\n", sanitize(v.Note))
 	return v.Calls.Write(w)
 }
 
 // eventCounter counts events by topic.
-type watch struct {
+type eventCounter struct {
 	mu     sync.Mutex
 	topics map[string]*topic
 	// since is the start of the current measuring period. Rates use the elapsed time, because a slow router or terminal can
@@ -82,8 +82,8 @@ type watch struct {
 	since time.Time
 }
 
-func topCommand(t *tool, name string) *cobra.Command {
-	every, looks := time.Duration(0), 0
+func topCommand(t *commandEnv, name string) *cobra.Command {
+	every, refreshes := time.Duration(0), 0
 	cmd := &cobra.Command{
 		Use:   "top [PROCEDURE]",
 		Short: "Watch a realm: its sessions, the busiest topics, procedures and their callees",
@@ -110,20 +110,20 @@ first, and does not join the realm.`,
 				defer calls.Close()
 			}
 			if len(args) > 0 {
-				return t.refresh(cmd, every, looks, func() (Table, error) { return calls.Next(cmd.Context()), nil })
+				return t.refresh(cmd, every, refreshes, func() (Table, error) { return calls.Next(cmd.Context()), nil })
 			}
-			c, err := t.lasting(cmd)
+			c, err := t.connectLongLived(cmd)
 			if err != nil && calls != nil {
-				return t.refresh(cmd, every, looks, func() (Table, error) { return newCallsView(cmd.Context(), calls, err), nil })
+				return t.refresh(cmd, every, refreshes, func() (Table, error) { return newCallsView(cmd.Context(), calls, err), nil })
 			}
 			if err != nil {
 				return err
 			}
 			defer c.Close()
-			w := watch{topics: map[string]*topic{}, since: time.Now()}
-			blind := w.begin(cmd.Context(), c, t.timeout)
-			return t.refresh(cmd, every, looks, func() (Table, error) {
-				v, err := t.look(cmd, c)
+			w := eventCounter{topics: map[string]*topic{}, since: time.Now()}
+			note := w.subscribe(cmd.Context(), c, t.timeout)
+			return t.refresh(cmd, every, refreshes, func() (Table, error) {
+				v, err := t.readRealmView(cmd, c)
 				if err != nil && calls != nil {
 					return newCallsView(cmd.Context(), calls, err), nil
 				}
@@ -131,7 +131,7 @@ first, and does not join the realm.`,
 					return nil, err
 				}
 				v.Topics = w.rates()
-				v.Blind = blind
+				v.Note = note
 				if calls != nil {
 					v.Calls = calls.Next(cmd.Context())
 				}
@@ -140,12 +140,12 @@ first, and does not join the realm.`,
 		},
 	}
 	cmd.Flags().DurationVar(&every, "every", 2*time.Second, "refresh interval")
-	cmd.Flags().IntVar(&looks, "count", 0, "exit after this many refreshes")
+	cmd.Flags().IntVar(&refreshes, "count", 0, "exit after this many refreshes")
 	t.timeoutFlag(cmd)
 	return cmd
 }
 
-func (t *tool) watchCalls(cmd *cobra.Command, uri string) (CallWatch, error) {
+func (t *commandEnv) watchCalls(cmd *cobra.Command, uri string) (CallWatch, error) {
 	switch {
 	case t.calls != nil:
 		return t.calls(cmd, uri)
@@ -157,7 +157,7 @@ func (t *tool) watchCalls(cmd *cobra.Command, uri string) (CallWatch, error) {
 
 // refresh calls fetch periodically and prints the result. It stops after the given number of times or, if times is 0, when
 // the command is interrupted.
-func (t *tool) refresh(cmd *cobra.Command, every time.Duration, times int, look func() (Table, error)) error {
+func (t *commandEnv) refresh(cmd *cobra.Command, every time.Duration, times int, fetch func() (Table, error)) error {
 	out := cmd.OutOrStdout()
 	tick := time.NewTicker(every)
 	defer tick.Stop()
@@ -167,16 +167,16 @@ func (t *tool) refresh(cmd *cobra.Command, every time.Duration, times int, look 
 			return nil
 		case <-tick.C:
 		}
-		screen, err := look()
+		screen, err := fetch()
 		switch {
 		case cmd.Context().Err() != nil:
 			return nil
 		case err != nil:
-		case t.output.forScripts():
+		case t.output.isStructured():
 			err = t.output.print(out, screen)
 		default:
 			if printable.IsTerminal(out) {
-				fmt.Fprint(out, clear)
+				fmt.Fprint(out, clearScreen)
 			}
 			err = screen.Write(out)
 		}
@@ -188,17 +188,17 @@ func (t *tool) refresh(cmd *cobra.Command, every time.Duration, times int, look 
 }
 
 // subscribe subscribes to all topics. It returns a note for the user if that fails, and otherwise "".
-func (w *watch) begin(ctx context.Context, c *client.Client, timeout time.Duration) string {
+func (w *eventCounter) subscribe(ctx context.Context, c *client.Client, timeout time.Duration) string {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	_, err := c.Subscribe(ctx, "", w.event, client.Options{"match": "prefix"})
+	_, err := c.Subscribe(ctx, "", w.onEvent, client.Options{"match": "prefix"})
 	if err != nil {
 		return "no topics are shown: " + err.Error()
 	}
 	return ""
 }
 
-func (w *watch) event(e *client.Event) {
+func (w *eventCounter) onEvent(e *client.Event) {
 	if strings.HasPrefix(e.Topic, "wamp.") { // skip the router's meta events
 		return
 	}
@@ -214,34 +214,34 @@ func (w *watch) event(e *client.Event) {
 
 // rates returns the topics that had events since the previous call, the busiest first. It drops the counters of all other
 // topics.
-func (w *watch) rates() []topic {
+func (w *eventCounter) rates() []topic {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	elapsed := max(time.Since(w.since), time.Microsecond) // a coarse clock may not have advanced
 	w.since = time.Now()
 	all := []topic{}
 	for uri, t := range w.topics {
-		if t.Events == t.before {
+		if t.Events == t.previousEvents {
 			delete(w.topics, uri)
 			continue
 		}
-		t.Rate = float64(t.Events-t.before) / elapsed.Seconds()
-		t.before = t.Events
+		t.Rate = float64(t.Events-t.previousEvents) / elapsed.Seconds()
+		t.previousEvents = t.Events
 		all = append(all, *t)
 	}
 	slices.SortFunc(all, func(a, b topic) int { return cmp.Or(cmp.Compare(b.Rate, a.Rate), strings.Compare(a.URI, b.URI)) })
 	return all
 }
 
-func (t *tool) look(cmd *cobra.Command, c *client.Client) (*view, error) {
-	ctx, cancel := t.within(cmd)
+func (t *commandEnv) readRealmView(cmd *cobra.Command, c *client.Client) (*realmView, error) {
+	ctx, cancel := t.withTimeout(cmd)
 	defer cancel()
-	var v view
+	var v realmView
 	began := time.Now()
-	if err := ask(ctx, c, &v.Sessions, "wamp.session.count"); err != nil {
+	if err := callMeta(ctx, c, &v.Sessions, "wamp.session.count"); err != nil {
 		return nil, err
 	}
-	v.Answer = float64(time.Since(began)) / float64(time.Millisecond)
+	v.ResponseMillis = float64(time.Since(began)) / float64(time.Millisecond)
 	var err error
 	if v.Procedures, err = procedures(ctx, c); err != nil {
 		return nil, err
@@ -251,29 +251,29 @@ func (t *tool) look(cmd *cobra.Command, c *client.Client) (*view, error) {
 }
 
 // clearScreen is the ANSI sequence that clears the terminal and moves the cursor to the top left.
-const clear = "\x1b[H\x1b[2J"
+const clearScreen = "\x1b[H\x1b[2J"
 
 // Write implements Table.
-func (v *view) Write(w io.Writer) error {
-	fmt.Fprintf(w, "%s   %s   the router answers in %s\n\n", plural(v.Sessions, "session"), plural(len(v.Procedures), "procedure"), millis(v.Answer))
+func (v *realmView) Write(w io.Writer) error {
+	fmt.Fprintf(w, "%s   %s   the router answers in %s\n\n", plural(v.Sessions, "session"), plural(len(v.Procedures), "procedure"), millis(v.ResponseMillis))
 	rows := [][]string{}
-	for _, t := range v.Topics[:min(screen, len(v.Topics))] {
+	for _, t := range v.Topics[:min(maxTopRows, len(v.Topics))] {
 		rows = append(rows, []string{t.URI, fmt.Sprintf("%.1f", t.Rate), strconv.FormatUint(t.Events, 10)})
 	}
-	if v.Blind != "" {
-		fmt.Fprintln(w, clean(v.Blind))
+	if v.Note != "" {
+		fmt.Fprintln(w, sanitize(v.Note))
 	} else if err := table(w, []string{"TOPIC", "EVENTS/S", "EVENTS"}, rows); err != nil {
 		return err
 	}
 	fmt.Fprintln(w)
 	rows = [][]string{}
-	for _, p := range v.Procedures[:min(screen, len(v.Procedures))] {
+	for _, p := range v.Procedures[:min(maxTopRows, len(v.Procedures))] {
 		rows = append(rows, []string{p.URI, p.Match, p.Invoke, strconv.Itoa(p.Callees)})
 	}
 	if err := table(w, []string{"PROCEDURE", "MATCH", "INVOKE", "CALLEES"}, rows); err != nil {
 		return err
 	}
-	if more := len(v.Procedures) - screen; more > 0 {
+	if more := len(v.Procedures) - maxTopRows; more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
 	fmt.Fprintln(w)

@@ -31,10 +31,10 @@ func contentOf(m *client.Message) (c content, err error) {
 func (c *content) lines() []string {
 	lines := make([]string, 0, len(c.Args)+len(c.Kwargs))
 	for _, a := range c.Args {
-		lines = append(lines, readable(a))
+		lines = append(lines, formatValue(a))
 	}
 	for _, name := range sortedKeys(c.Kwargs) {
-		lines = append(lines, name+": "+readable(c.Kwargs[name]))
+		lines = append(lines, name+": "+formatValue(c.Kwargs[name]))
 	}
 	return lines
 }
@@ -49,15 +49,15 @@ func sortedKeys[V any](m map[string]V) []string {
 }
 
 // maxInlineJSON is the length in bytes above which a list or dictionary is printed indented, on several lines.
-const short = 100
+const maxInlineJSON = 100
 
-func readable(raw json.RawMessage) string {
+func formatValue(raw json.RawMessage) string {
 	var text string
 	if json.Unmarshal(raw, &text) == nil && !strings.HasPrefix(text, "\x00") && len(raw) > 0 && raw[0] == '"' {
 		return text
 	}
 	var b bytes.Buffer
-	if len(raw) > short && json.Indent(&b, raw, "", "  ") == nil {
+	if len(raw) > maxInlineJSON && json.Indent(&b, raw, "", "  ") == nil {
 		return b.String()
 	}
 	return string(raw)
@@ -79,7 +79,7 @@ func table(w io.Writer, head []string, rows [][]string) error {
 	for _, row := range append([][]string{head}, rows...) {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			if cells[i] = clean(cell); cell == "" {
+			if cells[i] = sanitize(cell); cell == "" {
 				cells[i] = "-"
 			}
 		}
@@ -90,7 +90,7 @@ func table(w io.Writer, head []string, rows [][]string) error {
 
 // sanitize escapes line breaks and unprintable characters. The text comes from other clients, and must not be able to move
 // the terminal's cursor or forge lines of output.
-func clean(text string) string { return printable.Text(strings.ReplaceAll(text, "\n", `\n`), "") }
+func sanitize(text string) string { return printable.Text(strings.ReplaceAll(text, "\n", `\n`), "") }
 
 // compact returns JSON without the line breaks and other white space that its sender put between values.
 func compact(raw json.RawMessage) string {

@@ -21,22 +21,22 @@ import (
 
 // Connect connects to the realm that the flags of cmd select. It must call configure before dialing, so that the command can
 // set callbacks in the client's configuration.
-type Connect func(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error)
+type Connect func(cmd *cobra.Command, configure func(*client.Config)) (*client.Client, error)
 
 // commandEnv holds the connect function and the flag values that all client commands share.
-type tool struct {
+type commandEnv struct {
 	connect  Connect
 	calls    WatchCalls // may be nil
 	output   format
 	timeout  time.Duration
 	instance string
 	// leadingArgs is the number of positional arguments that precede the command's own; see LeadingArg.
-	behind int
+	leadingArgs int
 }
 
 // Add adds all client commands to root. name is the program's name in help texts, such as "wamp".
 func Add(root *cobra.Command, name string, connect Connect, calls WatchCalls) {
-	t := &tool{connect: connect, calls: calls}
+	t := &commandEnv{connect: connect, calls: calls}
 	for _, cmd := range t.commands(name) {
 		root.AddCommand(cmd)
 	}
@@ -44,18 +44,18 @@ func Add(root *cobra.Command, name string, connect Connect, calls WatchCalls) {
 
 // LeadingArg describes a positional argument that a program inserts before each command's own arguments, such as the cluster
 // name in kubectl wamp. Connect reads its value with cmd.Flags().Arg(0).
-type First struct {
+type LeadingArg struct {
 	// Placeholder is the argument's name in usage lines, such as CLUSTER. Example is its value in examples.
-	Word, Example string
-	Complete      cobra.CompletionFunc
+	Placeholder, Example string
+	Complete             cobra.CompletionFunc
 }
 
 // Commands returns the client commands listed in names. name is the program's name in help texts. first may be nil.
-func Some(name string, first *First, connect Connect, names ...string) []*cobra.Command {
-	t := &tool{connect: connect}
+func Commands(name string, first *LeadingArg, connect Connect, names ...string) []*cobra.Command {
+	t := &commandEnv{connect: connect}
 	chosen := slices.DeleteFunc(t.commands(name), func(cmd *cobra.Command) bool { return !slices.Contains(names, cmd.Name()) })
 	if first != nil {
-		t.behind = 1
+		t.leadingArgs = 1
 		for _, cmd := range chosen {
 			first.prepend(cmd, name)
 		}
@@ -63,14 +63,14 @@ func Some(name string, first *First, connect Connect, names ...string) []*cobra.
 	return chosen
 }
 
-func (f *First) prepend(cmd *cobra.Command, name string) {
+func (f *LeadingArg) prepend(cmd *cobra.Command, name string) {
 	verb, others, _ := strings.Cut(cmd.Use, " ")
-	cmd.Use = strings.TrimSpace(verb + " " + f.Word + " " + others)
+	cmd.Use = strings.TrimSpace(verb + " " + f.Placeholder + " " + others)
 	cmd.Example = strings.ReplaceAll(cmd.Example, name+" "+verb, name+" "+verb+" "+f.Example)
 	check, run, complete := cmd.Args, cmd.RunE, cmd.ValidArgsFunction
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 || cmd.ArgsLenAtDash() == 0 {
-			return fmt.Errorf("the first argument is missing: %s, such as %s", f.Word, f.Example)
+			return fmt.Errorf("the first argument is missing: %s, such as %s", f.Placeholder, f.Example)
 		}
 		return check(cmd, args[1:])
 	}
@@ -83,7 +83,7 @@ func (f *First) prepend(cmd *cobra.Command, name string) {
 	}
 }
 
-func (t *tool) commands(name string) []*cobra.Command {
+func (t *commandEnv) commands(name string) []*cobra.Command {
 	all := []*cobra.Command{
 		callCommand(t, name), registerCommand(t, name), publishCommand(t, name), subscribeCommand(t, name),
 		proceduresCommand(t, name), sessionsCommand(t, name), topCommand(t, name), benchCommand(t, name), rebalanceCommand(t, name), switchoverCommand(t, name),
@@ -115,14 +115,14 @@ type failure struct {
 }
 
 // printFailures makes cmd also print its error to standard output if the output format is JSON or YAML.
-func (t *tool) printFailures(cmd *cobra.Command) {
+func (t *commandEnv) printFailures(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)
-		if err == nil || !t.output.forScripts() || cmd.Context().Err() != nil {
+		if err == nil || !t.output.isStructured() || cmd.Context().Err() != nil {
 			return err
 		}
-		if errors.As(err, new(*failedError)) { // the command has already printed each call's error
+		if errors.As(err, new(*callsFailedError)) { // the command has already printed each call's error
 			return err
 		}
 		_ = t.output.print(cmd.OutOrStdout(), failureOf(err)) // err matters more than a failure to print it
@@ -142,30 +142,30 @@ func failureOf(err error) failure {
 }
 
 // timeoutFlag adds --timeout, which limits the wait for each answer from the router.
-func (t *tool) timeoutFlag(cmd *cobra.Command) {
+func (t *commandEnv) timeoutFlag(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&t.timeout, "timeout", 30*time.Second, "how long to wait for the answer")
 }
 
 // withTimeout derives a context from that of cmd, which expires after --timeout.
-func (t *tool) within(cmd *cobra.Command) (context.Context, context.CancelFunc) {
+func (t *commandEnv) withTimeout(cmd *cobra.Command) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(cmd.Context(), t.timeout)
 }
 
 // connectShortLived connects a command that exits after its requests. It prints no messages about connection losses or
 // reconnects.
-func (t *tool) quiet(cmd *cobra.Command) (*client.Client, error) {
+func (t *commandEnv) connectShortLived(cmd *cobra.Command) (*client.Client, error) {
 	return t.connect(cmd, func(*client.Config) {})
 }
 
 // connectLongLived connects a command that runs until it is interrupted. It reports connection losses and reconnects on
 // standard error.
-func (t *tool) lasting(cmd *cobra.Command) (*client.Client, error) {
+func (t *commandEnv) connectLongLived(cmd *cobra.Command) (*client.Client, error) {
 	lost := false
 	return t.connect(cmd, func(cfg *client.Config) {
 		cfg.Instance = t.instance
 		cfg.OnError = func(err error) {
 			lost = true
-			fmt.Fprintln(cmd.ErrOrStderr(), clean(err.Error()))
+			fmt.Fprintln(cmd.ErrOrStderr(), sanitize(err.Error()))
 		}
 		cfg.OnConnect = func(s client.Session) {
 			if lost {
@@ -179,13 +179,13 @@ func (t *tool) lasting(cmd *cobra.Command) (*client.Client, error) {
 // Exit codes, for scripts.
 const (
 	// ExitRefused means that a callee or router answered with an error, or that "status --check" found a problem.
-	Refused = 1
+	ExitRefused = 1
 	// ExitUsage means an invalid command line, or any error without an exit code of its own.
-	Usage = 2
+	ExitUsage = 2
 	// ExitUnreachable means that the client could not connect or log in, or lost its connection.
-	Unreachable = 3
+	ExitUnreachable = 3
 	// ExitTimeout means that an answer did not arrive in time.
-	Late = 4
+	ExitTimeout = 4
 )
 
 // ErrNeedsAttention is returned by "status --check" for a cluster with a problem.
@@ -198,54 +198,56 @@ func (e *UnreachableError) Error() string { return e.Err.Error() }
 func (e *UnreachableError) Unwrap() error { return e.Err }
 
 // callsFailedError is returned by "bench" and "call --all" if some of their calls failed.
-type failedError struct{ failed, calls uint64 }
+type callsFailedError struct{ failed, calls uint64 }
 
-func (e *failedError) Error() string { return fmt.Sprintf("%d of %d calls failed", e.failed, e.calls) }
+func (e *callsFailedError) Error() string {
+	return fmt.Sprintf("%d of %d calls failed", e.failed, e.calls)
+}
 
 // ExitCode returns the process's exit code for err.
 func ExitCode(err error) int {
 	var unreachable *UnreachableError
 	var refused *client.Error
-	var failed *failedError
+	var failed *callsFailedError
 	switch {
 	case err == nil:
 		return 0
 	case errors.As(err, &unreachable), errors.Is(err, client.ErrLost):
-		return Unreachable
+		return ExitUnreachable
 	case errors.As(err, &refused), errors.As(err, &failed), errors.Is(err, ErrNeedsAttention):
-		return Refused
+		return ExitRefused
 	case errors.Is(err, context.DeadlineExceeded):
-		return Late
+		return ExitTimeout
 	}
-	return Usage
+	return ExitUsage
 }
 
 // FormatError returns the text of err for a terminal. It escapes line breaks in errors from routers and callees, so only the
 // program's own errors can span several lines.
-func Explained(err error) string {
+func FormatError(err error) string {
 	var joined interface {
 		error
 		Unwrap() []error
 	}
 	// A failed dial joins the errors of all addresses. Keep each on its own line.
-	if errors.As(err, &joined) && ExitCode(err) != Late && joined.Error() == errors.Join(joined.Unwrap()...).Error() {
+	if errors.As(err, &joined) && ExitCode(err) != ExitTimeout && joined.Error() == errors.Join(joined.Unwrap()...).Error() {
 		var lines []string
 		for _, one := range joined.Unwrap() {
-			lines = append(lines, Explained(one))
+			lines = append(lines, FormatError(one))
 		}
 		before, after, found := strings.Cut(err.Error(), joined.Error())
 		if found {
-			return clean(before) + strings.Join(lines, "\n") + clean(after)
+			return sanitize(before) + strings.Join(lines, "\n") + sanitize(after)
 		}
 	}
 	if errors.As(err, new(*client.Error)) {
-		return clean(errorMessage(err))
+		return sanitize(errorMessage(err))
 	}
 	return printable.Text(errorMessage(err), "\n\t")
 }
 
 func errorMessage(err error) string {
-	if ExitCode(err) == Late && !errors.As(err, new(*missingEventsError)) && !errors.As(err, new(*lineError)) {
+	if ExitCode(err) == ExitTimeout && !errors.As(err, new(*missingEventsError)) && !errors.As(err, new(*lineError)) {
 		return "timed out waiting for an answer; see --timeout"
 	}
 	return err.Error()

@@ -54,7 +54,7 @@ func (p labeledPod) awaitsLookup(delayed map[session]*callee) bool {
 // moveLabels sets LabelActive and the deletion cost on the pods of active callees, and removes both from other pods. A pod
 // without a known callee keeps them while its cluster's callees are unknown, because the operator may merely be unable to
 // reach the routers.
-func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *namespaceState, pods []*podRole, declared declarations) error {
+func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *namespaceState, pods []*gatedPod, declared declarations) error {
 	if state.labeled == nil {
 		labeled, err := r.listLabeled(ctx, namespace)
 		if err != nil {
@@ -62,16 +62,16 @@ func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *na
 		}
 		state.labeled = labeled
 	}
-	roles := make(map[types.UID]*podRole, len(pods))
+	byUID := make(map[types.UID]*gatedPod, len(pods))
 	for _, p := range pods {
-		roles[p.uid] = p
+		byUID[p.uid] = p
 	}
 
 	// Remove old labels first, so that a Service that selects LabelActive never has two pods.
 	var errs []error
 	for uid, labeled := range state.labeled {
-		role, hasCallee := roles[uid]
-		if hasCallee && len(role.activeIn) > 0 || !hasCallee && labeled.mayBeActive(declared.unknown) || labeled.awaitsLookup(declared.delayed) {
+		gated, hasCallee := byUID[uid]
+		if hasCallee && len(gated.activeIn) > 0 || !hasCallee && labeled.mayBeActive(declared.unknown) || labeled.awaitsLookup(declared.delayed) {
 			continue
 		}
 		err := r.setActive(ctx, types.NamespacedName{Namespace: namespace, Name: labeled.name}, uid, false)
@@ -122,7 +122,7 @@ func (r *Reconciler) setActive(ctx context.Context, name types.NamespacedName, u
 			return err
 		}
 		patch := client.MergeFromWithOptions(object.DeepCopy(), client.MergeFromWithOptimisticLock{})
-		mark(&object.ObjectMeta, active)
+		setActiveMetadata(&object.ObjectMeta, active)
 		return r.Client.Patch(ctx, object, patch)
 	})
 	if client.IgnoreNotFound(err) != nil {
@@ -131,7 +131,7 @@ func (r *Reconciler) setActive(ctx context.Context, name types.NamespacedName, u
 	return nil
 }
 
-func mark(object *metav1.ObjectMeta, active bool) {
+func setActiveMetadata(object *metav1.ObjectMeta, active bool) {
 	cost, hasCost := object.Annotations[corev1.PodDeletionCost]
 	if !active {
 		delete(object.Labels, LabelActive)

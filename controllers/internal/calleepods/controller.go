@@ -28,7 +28,7 @@ import (
 
 // batchDelay is how long changes are batched before a reconcile, because each reconcile reads all WampProcedures and
 // WampServices of a namespace.
-const settle = 100 * time.Millisecond
+const batchDelay = 100 * time.Millisecond
 
 // Reconciler reconciles the callee pods of one namespace at a time. The name of a request is the namespace.
 type Reconciler struct {
@@ -153,7 +153,7 @@ func (r *Reconciler) subscribe(_ context.Context, queue workqueue.TypedRateLimit
 			}
 		}
 		for namespace := range namespaces {
-			queue.AddAfter(requestFor(namespace), settle)
+			queue.AddAfter(requestFor(namespace), batchDelay)
 		}
 	})
 	r.Resolver.Watcher.Subscribe(func(change routerstate.Change) {
@@ -161,7 +161,7 @@ func (r *Reconciler) subscribe(_ context.Context, queue workqueue.TypedRateLimit
 			return
 		}
 		for _, namespace := range r.namespacesOf(change.Cluster) {
-			queue.AddAfter(requestFor(namespace), settle)
+			queue.AddAfter(requestFor(namespace), batchDelay)
 		}
 	})
 	r.Resolver.Namespaces.Subscribe(func(namespace string) { queue.Add(requestFor(namespace)) })

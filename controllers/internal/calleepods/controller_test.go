@@ -71,7 +71,7 @@ func newStalledRollout(t *testing.T, others int) stalledRollout {
 		object.OwnerReferences = []metav1.OwnerReference{{Kind: kindReplicaSet, Name: name, Controller: new(true)}}
 		object.Spec.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: ReadinessGate}}
 		object.Status.Conditions = []corev1.PodCondition{{Type: ReadinessGate, Status: gate}}
-		mark(&object.ObjectMeta, name == "old")
+		setActiveMetadata(&object.ObjectMeta, name == "old")
 		g.Expect(api.Create(t.Context(), object)).To(Succeed())
 	}
 

@@ -36,9 +36,9 @@ type callee struct {
 	// WampServices.
 	procedures int
 	// missingListed holds the procedures that a WampService requires in spec.procedures and the session has not registered.
-	lacksListed lack
+	missingListed missingProcedures
 	// gatedPod is the callee's pod, or nil if the pod is unknown or lacks the readiness gate. podsOf sets it.
-	role *podRole
+	gatedPod *gatedPod
 }
 
 // declarations is a summary of the WampProcedures and WampServices of a namespace.
@@ -51,7 +51,7 @@ type declarations struct {
 	unknown map[types.NamespacedName]bool
 	// optional is the set of WampProcedures and WampServices for which a new pod need not register, even if older pods have.
 	// They have only optional procedures, allow only one callee, or have more callees than the routers report.
-	dispensable map[snapshot.ObjectKey]bool
+	optional map[snapshot.ObjectKey]bool
 	// delayed holds the callees whose first pod lookup was postponed by a rate limit or an error. It is set after the
 	// lookups.
 	delayed map[session]*callee
@@ -84,7 +84,7 @@ func (r *Reconciler) readDeclarations(ctx context.Context, namespace string, sta
 
 	all := declarations{count: len(procedures.Items) + len(services), callees: map[session]*callee{}}
 	all.unknown = map[types.NamespacedName]bool{}
-	all.dispensable = map[snapshot.ObjectKey]bool{}
+	all.optional = map[snapshot.ObjectKey]bool{}
 	for i := range procedures.Items {
 		if err := r.addProcedure(ctx, &all, &procedures.Items[i]); err != nil {
 			return declarations{}, err
@@ -112,7 +112,7 @@ func (r *Reconciler) addProcedure(ctx context.Context, all *declarations, proced
 		active = nil // the WampService's active instance counts instead, even if it lacks this procedure
 	}
 	// A procedure that belongs to a WampService is checked as a part of that service, so it is optional here.
-	all.dispensable[key] = entry.Service != "" || live.Invoke == v1alpha1.InvokeSingle || len(live.Callees) >= v1alpha1.MaxRouterCallees
+	all.optional[key] = entry.Service != "" || live.Invoke == v1alpha1.InvokeSingle || len(live.Callees) >= v1alpha1.MaxRouterCallees
 	for i := range live.Callees {
 		added := all.add(cluster, key, &live.Callees[i], active)
 		added.procedures++
@@ -130,13 +130,13 @@ func (r *Reconciler) addService(ctx context.Context, all *declarations, object *
 	live, _ := r.Resolver.Watcher.Service(cluster, object.ID())
 	active := live.Active()
 	required := slices.ContainsFunc(object.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return !entry.Optional })
-	all.dispensable[key] = !required || object.Spec.Invoke == v1alpha1.InvokeSingle || live.Omitted > 0
+	all.optional[key] = !required || object.Spec.Invoke == v1alpha1.InvokeSingle || live.Omitted > 0
 	summary := service{name: object.Name, traffic: object.Spec.Traffic.Shares(), comparisons: live.Comparisons}
 	for i := range live.Instances {
 		state := &live.Instances[i]
 		added := all.add(cluster, key, &state.RouterCalleeState, active)
 		added.procedures += state.Procedures
-		added.lacksListed = added.lacksListed.or(lack{object.Name, state.LacksListed, state.LackedListed.URIs()})
+		added.missingListed = added.missingListed.or(missingProcedures{object.Name, state.LacksListed, state.LackedListed.URIs()})
 		summary.instances = append(summary.instances, instance{RouterInstanceState: state, callee: added, active: active != nil && active.Stamp == state.Stamp})
 	}
 	all.services = append(all.services, summary)

@@ -43,8 +43,8 @@ func gateOf(object *corev1.Pod) corev1.PodCondition {
 // openGates updates the ReadinessGate condition of each pod where it is not True yet. The condition stays False while the
 // pod lacks expected procedures, so that a rollout does not remove the only pod that serves a procedure. openGates returns
 // the delay after which a gate may open by the passing of time alone, or 0.
-func (r *Reconciler) openGates(ctx context.Context, namespace string, state *namespaceState, pods []*podRole, declared declarations) (time.Duration, error) {
-	closed := slices.DeleteFunc(slices.Clone(pods), func(p *podRole) bool { return p.gate == corev1.ConditionTrue })
+func (r *Reconciler) openGates(ctx context.Context, namespace string, state *namespaceState, pods []*gatedPod, declared declarations) (time.Duration, error) {
+	closed := slices.DeleteFunc(slices.Clone(pods), func(p *gatedPod) bool { return p.gate == corev1.ConditionTrue })
 	if len(closed) == 0 {
 		return 0, nil
 	}
@@ -54,7 +54,7 @@ func (r *Reconciler) openGates(ctx context.Context, namespace string, state *nam
 	}
 	// Handle older releases first, and within a release the pods with the most procedures. Once a pod's gate is open, the
 	// pods of the same and of later releases are compared with it.
-	slices.SortStableFunc(closed, func(a, b *podRole) int {
+	slices.SortStableFunc(closed, func(a, b *gatedPod) int {
 		return cmp.Or(a.release.created.Compare(b.release.created), cmp.Compare(b.procedures, a.procedures))
 	})
 	var retry time.Duration
@@ -65,7 +65,7 @@ func (r *Reconciler) openGates(ctx context.Context, namespace string, state *nam
 			p.registered = p.procedures
 			p.grewAt = now
 		}
-		message, wait := obstacle(p, pods, declared, now)
+		message, wait := gateObstacle(p, pods, declared, now)
 		p.opening = wait > 0
 		retry = sooner(retry, wait)
 		errs = append(errs, r.setGate(ctx, p.pod, message))

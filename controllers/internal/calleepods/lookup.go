@@ -248,14 +248,14 @@ func hasIP(object *corev1.Pod, ip netip.Addr) bool {
 }
 
 // gatedPod is a pod with the readiness gate, together with a summary of the registrations of all its sessions.
-type podRole struct {
+type gatedPod struct {
 	*pod
 	// activeIn lists the pod's sessions that are active callees.
 	activeIn []session
 	// declarations, procedures and missingListed combine the fields of the same names from all callees in the pod.
-	declarations map[snapshot.ObjectKey]bool
-	procedures   int
-	lacksListed  lack
+	declarations  map[snapshot.ObjectKey]bool
+	procedures    int
+	missingListed missingProcedures
 	// opening is true if the pod's readiness gate waits only for a delay to expire.
 	opening bool
 	// release identifies the pod's workload and the age of its revision. readReleases sets it.
@@ -263,32 +263,32 @@ type podRole struct {
 }
 
 // podsOf returns the callees' pods that have the readiness gate, sorted by name.
-func podsOf(state *namespaceState, callees map[session]*callee) []*podRole {
-	roles := map[types.UID]*podRole{}
+func podsOf(state *namespaceState, callees map[session]*callee) []*gatedPod {
+	byUID := map[types.UID]*gatedPod{}
 	for id, c := range callees {
 		l := state.lookups[id]
 		if l.pod == nil || !l.pod.optedIn {
 			continue
 		}
-		role := roles[l.pod.uid]
-		if role == nil {
-			role = &podRole{pod: l.pod, declarations: map[snapshot.ObjectKey]bool{}}
-			roles[l.pod.uid] = role
+		gated := byUID[l.pod.uid]
+		if gated == nil {
+			gated = &gatedPod{pod: l.pod, declarations: map[snapshot.ObjectKey]bool{}}
+			byUID[l.pod.uid] = gated
 		}
 		// All sessions of a pod share one pod record. Its gate is True if the lookup of any session has seen it True.
 		if l.pod.gate == corev1.ConditionTrue {
-			role.gate = corev1.ConditionTrue
+			gated.gate = corev1.ConditionTrue
 		}
-		l.pod = role.pod
-		c.role = role
+		l.pod = gated.pod
+		c.gatedPod = gated
 		if c.active {
-			role.activeIn = append(role.activeIn, id)
+			gated.activeIn = append(gated.activeIn, id)
 		}
-		role.procedures += c.procedures
-		role.lacksListed = role.lacksListed.or(c.lacksListed)
+		gated.procedures += c.procedures
+		gated.missingListed = gated.missingListed.or(c.missingListed)
 		for _, key := range c.declarations {
-			role.declarations[key] = true
+			gated.declarations[key] = true
 		}
 	}
-	return slices.SortedFunc(maps.Values(roles), func(a, b *podRole) int { return cmp.Compare(a.name.Name, b.name.Name) })
+	return slices.SortedFunc(maps.Values(byUID), func(a, b *gatedPod) int { return cmp.Compare(a.name.Name, b.name.Name) })
 }

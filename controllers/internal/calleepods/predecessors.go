@@ -26,40 +26,40 @@ type instance struct {
 
 // missingIn returns the procedures that the service's other ready instances have registered and the pod p has not. laterOnly
 // is true if p could not be compared, because all other instances are canaries or belong to later releases.
-func (s *service) lackOf(p *podRole) (found lack, laterOnly bool) {
-	own := filter(s.instances, func(i instance) bool { return i.callee.role == p })
+func (s *service) missingIn(p *gatedPod) (found missingProcedures, laterOnly bool) {
+	own := filter(s.instances, func(i instance) bool { return i.callee.gatedPod == p })
 	if len(own) == 0 {
-		return lack{}, false
+		return missingProcedures{}, false
 	}
 	ready := filter(s.instances, func(i instance) bool {
-		other := i.callee.role
+		other := i.callee.gatedPod
 		// A pod of another revision that only waits for rollbackPause also counts as ready. Otherwise a release that lacks
 		// procedures would get its gate opened while the last old pod is being recreated.
 		return other == nil || other.gate == corev1.ConditionTrue || other.opening && !p.sharesRevision(other) && other != p
 	})
-	siblings := filter(ready, func(i instance) bool { return i.callee.role != nil && p.sharesRevision(i.callee.role) })
+	siblings := filter(ready, func(i instance) bool { return i.callee.gatedPod != nil && p.sharesRevision(i.callee.gatedPod) })
 	// Siblings are pods of the same revision. A procedure that only some of them have is not required, so it is enough to
 	// have all procedures of any one sibling.
-	others, choose := siblings, slices.MinFunc[[]lack]
+	others, choose := siblings, slices.MinFunc[[]missingProcedures]
 	if len(siblings) == 0 {
-		others, choose = s.predecessors(p, ready), slices.MaxFunc[[]lack]
+		others, choose = s.predecessors(p, ready), slices.MaxFunc[[]missingProcedures]
 	}
 	if len(others) == 0 {
-		return lack{}, slices.ContainsFunc(ready, func(i instance) bool { return !i.Drained }) || slices.ContainsFunc(s.instances, p.precedes)
+		return missingProcedures{}, slices.ContainsFunc(ready, func(i instance) bool { return !i.Drained }) || slices.ContainsFunc(s.instances, p.precedes)
 	}
 	for _, i := range own {
-		lacks := make([]lack, len(others))
+		lacks := make([]missingProcedures, len(others))
 		for at, other := range others {
 			lacks[at] = s.compare(i, other, len(siblings) > 0)
 		}
-		found = found.or(choose(lacks, func(a, b lack) int { return cmp.Compare(a.count, b.count) }))
+		found = found.or(choose(lacks, func(a, b missingProcedures) int { return cmp.Compare(a.count, b.count) }))
 	}
 	return found, false
 }
 
 // predecessors returns the ready instances with which p is compared if it is the first pod of its revision. It prefers
 // instances of p's own workload, because p's rollout will remove them.
-func (s *service) predecessors(p *podRole, ready []instance) []instance {
+func (s *service) predecessors(p *gatedPod, ready []instance) []instance {
 	largest := int32(0)
 	for _, i := range ready {
 		largest = max(largest, s.shareOf(i))
@@ -68,13 +68,13 @@ func (s *service) predecessors(p *podRole, ready []instance) []instance {
 		canary := s.shareOf(i) < largest
 		return !i.Drained && !p.precedes(i) && !canary
 	})
-	stable = preferring(stable, func(i instance) bool { return i.callee.role != nil && p.sharesWorkload(i.callee.role) })
+	stable = preferring(stable, func(i instance) bool { return i.callee.gatedPod != nil && p.sharesWorkload(i.callee.gatedPod) })
 	return preferring(stable, func(i instance) bool { return i.active })
 }
 
 // precedes reports whether instance i runs a newer release than the pod p. The two may belong to different workloads.
-func (p *podRole) precedes(i instance) bool {
-	return i.callee.role != nil && p.release.workload != "" && i.callee.role.release.created.After(p.release.created)
+func (p *gatedPod) precedes(i instance) bool {
+	return i.callee.gatedPod != nil && p.release.workload != "" && i.callee.gatedPod.release.created.After(p.release.created)
 }
 
 // shareOf returns the percentage of calls that spec.traffic assigns to the group of instance i.
@@ -92,19 +92,19 @@ func (s *service) shareOf(i instance) int32 {
 // compare returns the procedures that other has registered and i has not. Routers before 0.6.0 do not report such pairwise
 // comparisons. Without one, compare returns the procedures that i lacks relative to all instances that receive calls. If
 // other is a sibling, a pod of the same revision, it is then enough that i lacks no more procedures than other.
-func (s *service) compare(i, other instance, sibling bool) lack {
+func (s *service) compare(i, other instance, sibling bool) missingProcedures {
 	if i.ProcedureSet != "" && i.ProcedureSet == other.ProcedureSet {
-		return lack{}
+		return missingProcedures{}
 	}
 	for _, c := range s.comparisons {
 		if c.Set == i.ProcedureSet && c.Other == other.ProcedureSet {
-			return lack{s.name, c.Lacks, c.Lacked.URIs()}
+			return missingProcedures{s.name, c.Lacks, c.Lacked.URIs()}
 		}
 	}
 	if sibling && i.Lacks <= other.Lacks {
-		return lack{}
+		return missingProcedures{}
 	}
-	return lack{s.name, i.Lacks, i.Lacked.URIs()}
+	return missingProcedures{s.name, i.Lacks, i.Lacked.URIs()}
 }
 
 func filter(all []instance, keep func(instance) bool) []instance {

@@ -24,16 +24,16 @@ const rollbackPause = 3 * time.Second
 const maxLookupWait = 30 * time.Second
 
 // missingProcedures describes the procedures of one WampService that a callee has not registered. A count of 0 means none.
-type lack struct {
+type missingProcedures struct {
 	service string
 	count   int
 	// uris lists the first few missing procedures.
-	named []string
+	uris []string
 }
 
 // or returns whichever of l and other is not empty. If neither is empty, it returns the one whose service name sorts first,
 // so that messages do not depend on map order.
-func (l lack) or(other lack) lack {
+func (l missingProcedures) or(other missingProcedures) missingProcedures {
 	if l.count == 0 || other.count > 0 && other.service < l.service {
 		return other
 	}
@@ -41,14 +41,14 @@ func (l lack) or(other lack) lack {
 }
 
 // procedures formats the missing procedures for a message. Routers before 0.5.0 report only their number.
-func (l lack) procedures() string {
-	switch more := l.count - len(l.named); {
-	case len(l.named) == 0:
+func (l missingProcedures) procedures() string {
+	switch more := l.count - len(l.uris); {
+	case len(l.uris) == 0:
 		return fmt.Sprintf("%d procedures", l.count)
 	case more > 0:
-		return fmt.Sprintf("%s and %d more", strings.Join(l.named, ", "), more)
+		return fmt.Sprintf("%s and %d more", strings.Join(l.uris, ", "), more)
 	}
-	return strings.Join(l.named, ", ")
+	return strings.Join(l.uris, ", ")
 }
 
 // gateObstacle returns why the readiness gate of p must stay closed, or "" if it can open. all lists the callee pods with
@@ -58,13 +58,13 @@ func (l lack) procedures() string {
 // The first pod of a revision is compared with the pods of earlier releases instead. That comparison is skipped if the
 // workload has a later release: the pod is then part of a rollback, which is meant to remove the procedures that the later
 // release added.
-func obstacle(p *podRole, all []*podRole, declared declarations, now time.Time) (message string, wait time.Duration) {
-	if p.lacksListed.count > 0 {
+func gateObstacle(p *gatedPod, all []*gatedPod, declared declarations, now time.Time) (message string, wait time.Duration) {
+	if p.missingListed.count > 0 {
 		return fmt.Sprintf("The callee has not registered %s, which WampService %s lists. "+
 			"If this release does not have them, set optional: true in their entries of spec.procedures.",
-			p.lacksListed.procedures(), p.lacksListed.service), 0
+			p.missingListed.procedures(), p.missingListed.service), 0
 	}
-	var siblings, earlier []*podRole
+	var siblings, earlier []*gatedPod
 	rollback := false
 	for _, other := range all {
 		switch {
@@ -82,17 +82,17 @@ func obstacle(p *podRole, all []*podRole, declared declarations, now time.Time) 
 		earlier = siblings
 		rollback = false
 	}
-	absent := absentDeclarations(p, earlier, declared.dispensable)
+	absent := absentDeclarations(p, earlier, declared.optional)
 	if len(absent) > 0 && p.revision.kind == kindReplicaSet { // pods of a StatefulSet or DaemonSet may be shards
 		return fmt.Sprintf("The callee has not registered for %s %s, which the ready pods of its Deployment serve (%d such declarations). "+
 			"If this release drops it on purpose, delete it, or set optional: true in all entries of its spec.procedures.",
 			absent[0].Kind, absent[0].Name, len(absent)), 0
 	}
-	var lacked lack
+	var lacked missingProcedures
 	unproven := rollback
 	for i := range declared.services {
 		if !rollback {
-			found, laterOnly := declared.services[i].lackOf(p)
+			found, laterOnly := declared.services[i].missingIn(p)
 			lacked = lacked.or(found)
 			unproven = unproven || laterOnly
 		}
@@ -106,7 +106,7 @@ func obstacle(p *podRole, all []*podRole, declared declarations, now time.Time) 
 	if unproven && wait > 0 {
 		return "Other pods have a later release or are canaries, and this pod may still be registering.", wait
 	}
-	if len(earlier) == 0 && p.revision.kind == kindReplicaSet && now.Sub(p.grewAt) < maxLookupWait && p.lacksOfDelayed(declared) {
+	if len(earlier) == 0 && p.revision.kind == kindReplicaSet && now.Sub(p.grewAt) < maxLookupWait && p.lacksDelayedDeclaration(declared) {
 		return "Other callees serve declarations that this one lacks, and their pods have not been looked up yet.", throttledRetry
 	}
 	return "", 0
@@ -114,9 +114,9 @@ func obstacle(p *podRole, all []*podRole, declared declarations, now time.Time) 
 
 // lacksDelayedDeclaration reports whether a callee with a pending pod lookup could be an older pod that serves more than p.
 // Such a callee shares a WampProcedure or WampService with p, and also serves a required one that p lacks.
-func (p *podRole) lacksOfDelayed(declared declarations) bool {
+func (p *gatedPod) lacksDelayedDeclaration(declared declarations) bool {
 	shared := func(key snapshot.ObjectKey) bool { return p.declarations[key] }
-	lacked := func(key snapshot.ObjectKey) bool { return !p.declarations[key] && !declared.dispensable[key] }
+	lacked := func(key snapshot.ObjectKey) bool { return !p.declarations[key] && !declared.optional[key] }
 	for _, c := range declared.delayed {
 		if slices.ContainsFunc(c.declarations, shared) && slices.ContainsFunc(c.declarations, lacked) {
 			return true
@@ -125,24 +125,24 @@ func (p *podRole) lacksOfDelayed(declared declarations) bool {
 	return false
 }
 
-func (p *podRole) sharesRevision(other *podRole) bool {
+func (p *gatedPod) sharesRevision(other *gatedPod) bool {
 	return p.revision != revision{} && p.revision == other.revision
 }
 
-func (p *podRole) sharesWorkload(other *podRole) bool {
+func (p *gatedPod) sharesWorkload(other *gatedPod) bool {
 	return p.release.workload != "" && p.release.workload == other.release.workload
 }
 
 // absentDeclarations returns the WampProcedures and WampServices for which all predecessors have registered and p has not.
 // An object that only some predecessors serve is not required: for example, a pod may register for it only while it is a
 // leader.
-func absentDeclarations(p *podRole, predecessors []*podRole, dispensable map[snapshot.ObjectKey]bool) []snapshot.ObjectKey {
+func absentDeclarations(p *gatedPod, predecessors []*gatedPod, dispensable map[snapshot.ObjectKey]bool) []snapshot.ObjectKey {
 	if len(predecessors) == 0 {
 		return nil
 	}
 	registered := func(key snapshot.ObjectKey) bool { return p.declarations[key] }
 	optional := func(key snapshot.ObjectKey) bool {
-		return dispensable[key] || slices.ContainsFunc(predecessors, func(other *podRole) bool { return !other.declarations[key] })
+		return dispensable[key] || slices.ContainsFunc(predecessors, func(other *gatedPod) bool { return !other.declarations[key] })
 	}
 	byName := func(a, b snapshot.ObjectKey) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))

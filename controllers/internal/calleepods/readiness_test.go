@@ -15,12 +15,12 @@ import (
 // serviceOf returns a service and its pods. Each entry is "WORKLOAD RELEASE PROCEDURES [FLAG...]", with a digit for the
 // age of the release and a letter for each procedure. The flags are ready, opening, active, drained and stable, which is a group
 // of spec.traffic.
-func serviceOf(entries []string) (s service, pods []*podRole) {
+func serviceOf(entries []string) (s service, pods []*gatedPod) {
 	s = service{name: "billing"}
 	for _, entry := range entries {
 		words := strings.Fields(entry)
 		has := func(flag string) bool { return slices.Contains(words[3:], flag) }
-		role := &podRole{
+		role := &gatedPod{
 			pod:     &pod{revision: revision{kindReplicaSet, words[0] + words[1]}},
 			release: release{workload: types.UID(words[0]), created: time.Unix(int64(words[1][0]), 0)},
 		}
@@ -34,7 +34,7 @@ func serviceOf(entries []string) (s service, pods []*podRole) {
 			state.Traffic = "stable-*"
 			s.traffic = []v1alpha1.TrafficShare{{Instances: state.Traffic, Percent: 95}}
 		}
-		s.instances = append(s.instances, instance{RouterInstanceState: state, callee: &callee{role: role}, active: has("active")})
+		s.instances = append(s.instances, instance{RouterInstanceState: state, callee: &callee{gatedPod: role}, active: has("active")})
 		pods = append(pods, role)
 	}
 	for _, i := range s.instances {
@@ -74,7 +74,7 @@ func TestWhatAPodNeeds(t *testing.T) {
 		"the second pod of a rollback":             {[]string{"main 1 a", "main 1 a ready", "main 2 ab ready"}, ""},
 	} {
 		s, pods := serviceOf(test.pods)
-		got, _ := obstacle(pods[0], pods, declarations{services: []service{s}}, time.Time{})
+		got, _ := gateObstacle(pods[0], pods, declarations{services: []service{s}}, time.Time{})
 		if !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
@@ -91,7 +91,7 @@ func TestSiblingWithoutComparisons(t *testing.T) {
 	s.instances[1].Lacks = 1
 	for lacks, opens := range map[int]bool{1: true, 2: false} {
 		s.instances[0].Lacks = lacks
-		got, _ := obstacle(pods[0], pods, declarations{services: []service{s}}, time.Time{})
+		got, _ := gateObstacle(pods[0], pods, declarations{services: []service{s}}, time.Time{})
 		if (got == "") != opens {
 			t.Errorf("a pod that lacks %d procedures beside a sibling that lacks 1: %q", lacks, got)
 		}

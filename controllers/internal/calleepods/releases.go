@@ -47,7 +47,7 @@ type release struct {
 
 // readReleases sets the release field of each pod from its ReplicaSet or ControllerRevision. It caches the results in state,
 // and drops the entries of revisions without pods.
-func (r *Reconciler) readReleases(ctx context.Context, namespace string, state *namespaceState, pods []*podRole) error {
+func (r *Reconciler) readReleases(ctx context.Context, namespace string, state *namespaceState, pods []*gatedPod) error {
 	releases := map[revision]release{}
 	for _, p := range pods {
 		found, known := state.releases[p.revision]

@@ -126,7 +126,7 @@ func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, 
 	log := ctrl.LoggerFrom(ctx)
 	changes := decide(pods, answers, r.Node)
 	if len(changes.lost) > 0 {
-		err := takeOut(ctx, r.Client, changes)
+		err := markLost(ctx, r.Client, changes)
 		if err != nil {
 			return err
 		}
@@ -135,14 +135,14 @@ func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, 
 		log.Info("took an unreachable router out of the Service", "pod", pod.Name, "node", pod.Spec.NodeName)
 	}
 	for _, pod := range changes.returned {
-		err := putBack(ctx, r.Client, pod)
+		err := markReady(ctx, r.Client, pod)
 		if err != nil {
 			return err
 		}
 		log.Info("put a router back into the Service", "pod", pod.Name, "node", pod.Spec.NodeName)
 	}
 	for _, pod := range changes.settled {
-		err := settle(ctx, r.Client, pod)
+		err := removeMarkedCondition(ctx, r.Client, pod)
 		if err != nil {
 			return err
 		}
@@ -217,7 +217,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		url:    routers.URL,
 	}
 	r.tokens = map[types.NamespacedName]token{}
-	err := mgr.Add(onEveryReplica{r.watcher})
+	err := mgr.Add(withoutLeaderElection{r.watcher})
 	if err != nil {
 		return err
 	}
@@ -249,8 +249,8 @@ func clusterOfPod(_ context.Context, pod client.Object) []ctrl.Request {
 	return []ctrl.Request{{NamespacedName: types.NamespacedName{Namespace: pod.GetNamespace(), Name: name}}}
 }
 
-// onEveryReplica runs a Watcher without leader election.
-type onEveryReplica struct{ *routerstate.Watcher }
+// withoutLeaderElection runs a Watcher without leader election.
+type withoutLeaderElection struct{ *routerstate.Watcher }
 
 // NeedLeaderElection implements manager.LeaderElectionRunnable.
-func (onEveryReplica) NeedLeaderElection() bool { return false }
+func (withoutLeaderElection) NeedLeaderElection() bool { return false }

@@ -28,7 +28,7 @@ const (
 	conditionMarked corev1.PodConditionType = "wamp-operator.io/was-unreachable"
 	// kubeletRevertTime is the time within which a live kubelet reverts the operator's change of a Ready condition. A
 	// kubelet syncs its pods' statuses every 10 s.
-	undoneWithin = 15 * time.Second
+	kubeletRevertTime = 15 * time.Second
 )
 
 // Marked reports whether the operator has set the pod's Ready condition to False because its router was unreachable.
@@ -49,11 +49,11 @@ func Lost(pod *corev1.Pod) bool {
 
 // TimeUntilConfirmed returns how much longer a live kubelet could take to revert the Ready=False that the operator has set
 // on pod. After that time the node is presumed dead. It returns 0 for pods that are not Marked.
-func Unconfirmed(pod *corev1.Pod, now time.Time) time.Duration {
+func TimeUntilConfirmed(pod *corev1.Pod, now time.Time) time.Duration {
 	if !Marked(pod) {
 		return 0
 	}
-	return max(0, undoneWithin-now.Sub(condition(pod, corev1.PodReady).LastTransitionTime.Time))
+	return max(0, kubeletRevertTime-now.Sub(condition(pod, corev1.PodReady).LastTransitionTime.Time))
 }
 
 // isDisputed reports whether a pod is Ready again after an operator marked it as lost, and no operator has reached all
@@ -85,7 +85,7 @@ func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodConditi
 
 // markLost removes the pods p.lost from the Service by setting their Ready condition to False. It fails with a conflict if
 // p.witness or a lost pod has changed since it was read.
-func takeOut(ctx context.Context, c client.Client, p plan) error {
+func markLost(ctx context.Context, c client.Client, p plan) error {
 	witness := p.witness.DeepCopy()
 	metav1.SetMetaDataAnnotation(&witness.ObjectMeta, annotationWitness, p.lost[0].Name+"@"+p.lost[0].ResourceVersion)
 	patch := client.MergeFromWithOptions(p.witness, client.MergeFromWithOptimisticLock{})
@@ -113,12 +113,12 @@ func takeOut(ctx context.Context, c client.Client, p plan) error {
 }
 
 // markReady returns a pod that was marked as lost to the Service, by setting its Ready condition to True.
-func putBack(ctx context.Context, c client.Client, pod *corev1.Pod) error {
+func markReady(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	return setReady(ctx, c, pod, corev1.PodCondition{Status: corev1.ConditionTrue})
 }
 
 // removeMarkedCondition removes conditionMarked, the record that the router was once unreachable, from a pod's status.
-func settle(ctx context.Context, c client.Client, pod *corev1.Pod) error {
+func removeMarkedCondition(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	changed := pod.DeepCopy()
 	changed.Status.Conditions = slices.DeleteFunc(changed.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == conditionMarked })
 	err := patchStatus(ctx, c, pod, changed)

@@ -29,7 +29,7 @@ func TestOperatorsInAPartitionLeaveOneRouter(t *testing.T) {
 				return pods
 			}
 			run := func(c client.Client, p plan) {
-				if err := takeOut(t.Context(), c, p); err != nil && !apierrors.IsConflict(err) {
+				if err := markLost(t.Context(), c, p); err != nil && !apierrors.IsConflict(err) {
 					t.Error(err)
 				}
 			}

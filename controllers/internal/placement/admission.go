@@ -43,7 +43,7 @@ type admission struct {
 // A dry run exercises LimitRanges, Pod Security, webhooks and quotas. Quotas are checked last, and count both the old pod
 // and its replacement. So an exceeded quota means that all other checks have passed, and the function then computes the
 // quota usage itself. If the dry run is inconclusive, it computes the usage from an estimate of the pod.
-func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod, replacing bool) (admission, error) {
+func checkAdmission(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod, replacing bool) (admission, error) {
 	submitted := successorOf(set, router)
 	answer := api.Create(ctx, submitted, client.DryRunAll)
 	if answer == nil {
@@ -62,7 +62,7 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 	}
 	exceeded, requested := parseExceeded(answer.Error())
 	if exceeded == nil && kind.IsRefusal() && mayCreatePods(ctx, api, router.Namespace) {
-		return admission{obstacle: refusal(answer, submitted.GenerateName, router)}, nil
+		return admission{obstacle: refusalObstacle(answer, submitted.GenerateName, router)}, nil
 	}
 	pod, err := estimateSuccessor(ctx, api, set, router)
 	if err != nil {
@@ -88,7 +88,7 @@ func admit(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1
 		if replacing && inScope(quota, router) {
 			freed = quotaUsage(router)
 		}
-		if name := overdrawn(quota, usage, freed); name != "" && inScope(quota, pod) {
+		if name := exceededResource(quota, usage, freed); name != "" && inScope(quota, pod) {
 			return admission{obstacle: Obstacle{Message: fmt.Sprintf(
 				"ResourceQuota %s has no room for the successor of %s, which needs %s=%s: raise the quota, or let the namespace use less.",
 				quota.Name, router.Name, name, new(usage[name]))}}, nil
@@ -136,10 +136,10 @@ func quote(answer error, prefix string, router *corev1.Pod) string {
 
 // avoidDryRunsAdvice tells the user how to disable dry runs, in case a policy admits pods only from Kubernetes' own
 // controllers.
-const avoidDryRuns = "If a policy refuses only the operator, run helm upgrade with --reset-then-reuse-values --set rbac.updates=false."
+const avoidDryRunsAdvice = "If a policy refuses only the operator, run helm upgrade with --reset-then-reuse-values --set rbac.updates=false."
 
 // refusalObstacle converts the error of a refused dry run into an Obstacle.
-func refusal(answer error, prefix string, router *corev1.Pod) Obstacle {
+func refusalObstacle(answer error, prefix string, router *corev1.Pod) Obstacle {
 	text := quote(answer, prefix, router)
 	message := fmt.Sprintf("Kubernetes refuses the successor of %s in a dry run: %s. Correct spec.pod, or the quota or policy.", router.Name, text)
 	// A quota's refusal is certain to apply to the real pod too. A policy's is not, because a policy may treat the operator
@@ -147,7 +147,7 @@ func refusal(answer error, prefix string, router *corev1.Pod) Obstacle {
 	if strings.Contains(text, "failed quota: ") || apierror.Classify(answer) == apierror.QuotaRequired {
 		return Obstacle{Message: message}
 	}
-	return Obstacle{Uncertain: true, Message: message + " " + avoidDryRuns}
+	return Obstacle{Uncertain: true, Message: message + " " + avoidDryRunsAdvice}
 }
 
 // exceededQuota matches the refusal of Kubernetes' quota admission, which has no structured form.
@@ -181,16 +181,16 @@ func parseAmounts(list string) corev1.ResourceList {
 }
 
 // allowDryRunsAdvice tells the user how to enable dry runs. It is appended to messages that rest on an estimate.
-const allowDryRuns = "With the chart value rbac.updates, the operator asks Kubernetes instead of estimating."
+const allowDryRunsAdvice = "With the chart value rbac.updates, the operator asks Kubernetes instead of estimating."
 
 // estimatedRefusal returns why the API server would refuse pod regardless of free quota: it omits a resource that a quota
 // requires, or requests more than its limit. pod is the estimated replacement for router.
 func estimatedRefusal(quotas []corev1.ResourceQuota, pod, router *corev1.Pod) Obstacle {
 	for i := range quotas {
-		if name := unstated(&quotas[i], pod); name != "" && inScope(&quotas[i], pod) {
+		if name := unspecifiedResource(&quotas[i], pod); name != "" && inScope(&quotas[i], pod) {
 			return Obstacle{Uncertain: true, Message: fmt.Sprintf(
 				"ResourceQuota %s requires %s, which the successor of %s lacks unless a LimitRange adds it: set it in spec.pod.resources. %s",
-				quotas[i].Name, name, router.Name, allowDryRuns)}
+				quotas[i].Name, name, router.Name, allowDryRunsAdvice)}
 		}
 	}
 	for _, c := range pod.Spec.Containers {
@@ -199,7 +199,7 @@ func estimatedRefusal(quotas []corev1.ResourceQuota, pod, router *corev1.Pod) Ob
 			if limit.Cmp(c.Resources.Requests[name]) < 0 {
 				return Obstacle{Uncertain: true, Message: fmt.Sprintf(
 					"The successor of %s requests more %s than its default limit of %s: set a limit in spec.pod.resources. %s",
-					router.Name, name, &limit, allowDryRuns)}
+					router.Name, name, &limit, allowDryRunsAdvice)}
 			}
 		}
 	}

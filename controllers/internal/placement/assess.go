@@ -61,7 +61,7 @@ func Assess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) 
 
 func excess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) (sum int) {
 	for _, level := range []Level{LevelNode, LevelZone} {
-		for _, pods := range (topology{level: level, nodes: nodes}).occupied(routers) {
+		for _, pods := range (topology{level: level, nodes: nodes}).routersByDomain(routers) {
 			sum += max(0, len(pods)-Tolerated(replicas))
 		}
 	}
@@ -72,7 +72,7 @@ func excess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) 
 func HasOtherNode(router *corev1.Pod, nodes map[string]*corev1.Node) bool {
 	selected := selectedBy(router)
 	for name, node := range nodes {
-		if name != router.Spec.NodeName && selected(node) && isOpen(node) {
+		if name != router.Spec.NodeName && selected(node) && isSchedulable(node) {
 			return true
 		}
 	}
@@ -100,7 +100,7 @@ func (t topology) domainOf(name string) string {
 // domains returns the set of failure domains that contain one of routers, or a node for which accepts is true.
 func (t topology) domains(routers []*corev1.Pod, accepts func(*corev1.Node) bool) map[string]bool {
 	found := map[string]bool{}
-	for domain := range t.occupied(routers) {
+	for domain := range t.routersByDomain(routers) {
 		found[domain] = true
 	}
 	for name, node := range t.nodes {
@@ -112,7 +112,7 @@ func (t topology) domains(routers []*corev1.Pod, accepts func(*corev1.Node) bool
 }
 
 // routersByDomain groups the router pods by failure domain.
-func (t topology) occupied(routers []*corev1.Pod) map[string][]*corev1.Pod {
+func (t topology) routersByDomain(routers []*corev1.Pod) map[string][]*corev1.Pod {
 	occupied := map[string][]*corev1.Pod{}
 	for _, pod := range routers {
 		domain := t.domainOf(pod.Spec.NodeName)
@@ -124,7 +124,7 @@ func (t topology) occupied(routers []*corev1.Pod) map[string][]*corev1.Pod {
 }
 
 func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
-	occupied := t.occupied(routers)
+	occupied := t.routersByDomain(routers)
 	risk := &Risk{Level: t.level}
 	for _, domain := range slices.Sorted(maps.Keys(occupied)) {
 		if len(occupied[domain]) > len(occupied[risk.Domain]) {
@@ -164,12 +164,12 @@ func (t topology) obstacle(replicas int, pod *corev1.Pod, routers []*corev1.Pod)
 		return fmt.Sprintf("The operator may not list nodes, so it moves no router: if another node has room, delete pod %s.", pod.Name)
 	}
 	selected := selectedBy(pod)
-	accepts := func(node *corev1.Node) bool { return selected(node) && isOpen(node) }
+	accepts := func(node *corev1.Node) bool { return selected(node) && isSchedulable(node) }
 	needed := (replicas + Tolerated(replicas) - 1) / Tolerated(replicas)
 	own := t.nodes[pod.Spec.NodeName]
 	switch usable := len(t.domains(routers, accepts)); {
 	case usable < needed:
-		return t.shortage(replicas, needed, usable)
+		return t.shortageMessage(replicas, needed, usable)
 	case own == nil || !accepts(own):
 		// If another pod took the target node's room meanwhile, the replacement could not fall back to this node, and would
 		// stay pending.
@@ -183,7 +183,7 @@ func (t topology) obstacle(replicas int, pod *corev1.Pod, routers []*corev1.Pod)
 }
 
 // shortageMessage returns the status message, with a remedy, for a cluster with too few usable nodes or zones.
-func (t topology) shortage(replicas, needed, usable int) string {
+func (t topology) shortageMessage(replicas, needed, usable int) string {
 	remedy := "add or uncordon a node"
 	switch {
 	case replicas%2 == 0 && usable >= 3:
@@ -208,16 +208,16 @@ func (t topology) key() string {
 // pod tolerates its taints.
 func selectedBy(pod *corev1.Pod) func(*corev1.Node) bool {
 	affinity := nodeaffinity.GetRequiredNodeAffinity(pod)
-	repels := func(taint *corev1.Taint) bool { return taint.Effect != corev1.TaintEffectPreferNoSchedule }
+	isHardTaint := func(taint *corev1.Taint) bool { return taint.Effect != corev1.TaintEffectPreferNoSchedule }
 	return func(node *corev1.Node) bool {
 		matches, err := affinity.Match(node)
-		_, repelled := scheduling.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, pod.Spec.Tolerations, repels, true)
-		return err == nil && matches && !repelled
+		_, untolerated := scheduling.FindMatchingUntoleratedTaint(logr.Discard(), node.Spec.Taints, pod.Spec.Tolerations, isHardTaint, true)
+		return err == nil && matches && !untolerated
 	}
 }
 
-// isOpen reports whether a node is ready, and neither cordoned nor being deleted.
-func isOpen(node *corev1.Node) bool {
+// isSchedulable reports whether a node is ready, and neither cordoned nor being deleted.
+func isSchedulable(node *corev1.Node) bool {
 	ready := slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
 		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
 	})

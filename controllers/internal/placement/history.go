@@ -52,7 +52,7 @@ func (r *Risk) Fingerprint() string {
 
 // LastRepairFailed reports whether the last eviction had the same target nodes as risk, and did not spread the routers
 // better.
-func (h History) InVain(risk *Risk) bool {
+func (h History) LastRepairFailed(risk *Risk) bool {
 	return h.Pod != risk.Move.UID && h.Targets == risk.Fingerprint() && risk.excess >= h.Excess
 }
 

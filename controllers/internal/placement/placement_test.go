@@ -158,7 +158,7 @@ func TestRepairInVainWaitsForOtherNodes(t *testing.T) {
 		"there is another node":     {history, risk("new", 2, nodes["c"], nodes["d"]), false},
 		"a later drain crowds them": {history.Succeeded(), risk("new", 2, nodes["c"]), false},
 	} {
-		if got := test.history.InVain(test.risk); got != test.want {
+		if got := test.history.LastRepairFailed(test.risk); got != test.want {
 			t.Errorf("%s: InVain is %v", name, got)
 		}
 	}

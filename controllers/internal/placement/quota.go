@@ -25,7 +25,7 @@ func quotaUsage(pod *corev1.Pod) corev1.ResourceList {
 
 // exceededResource returns a resource whose limit in quota would be exceeded after releasing freed and adding needed, or ""
 // if there is none.
-func overdrawn(quota *corev1.ResourceQuota, needed, freed corev1.ResourceList) corev1.ResourceName {
+func exceededResource(quota *corev1.ResourceQuota, needed, freed corev1.ResourceList) corev1.ResourceName {
 	for _, name := range slices.Sorted(maps.Keys(quota.Spec.Hard)) {
 		amount := needed[name]
 		used := quota.Status.Used[name].DeepCopy()
@@ -46,7 +46,7 @@ var mandatory = []corev1.ResourceName{
 
 // unspecifiedResource returns a CPU or memory resource that quota limits and a container of pod does not specify, or "" if
 // there is none.
-func unstated(quota *corev1.ResourceQuota, pod *corev1.Pod) corev1.ResourceName {
+func unspecifiedResource(quota *corev1.ResourceQuota, pod *corev1.Pod) corev1.ResourceName {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		stated := quotaUsage(&corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{c}}})
 		for _, name := range mandatory {

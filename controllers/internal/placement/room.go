@@ -24,7 +24,7 @@ const maxNodesRead = 20
 // returns "" if so, and otherwise a message that says why not. Quota that the eviction frees is not treated as available,
 // because a pod of any other workload could take it first.
 func FindRoom(ctx context.Context, api API, set *appsv1.StatefulSet, risk *Risk) (obstacle string, err error) {
-	successor, err := admit(ctx, api, set, risk.Move, false)
+	successor, err := checkAdmission(ctx, api, set, risk.Move, false)
 	if successor.obstacle.Message != "" {
 		return "The operator moves no router. " + successor.obstacle.Message, nil
 	}
@@ -71,7 +71,7 @@ func fits(router *corev1.Pod, node *corev1.Node, pods []corev1.Pod) bool {
 	needed := requests(router)
 	maps.DeleteFunc(needed, func(_ corev1.ResourceName, amount resource.Quantity) bool { return amount.IsZero() })
 	for i := range pods {
-		if repels(router, &pods[i]) || repels(&pods[i], router) {
+		if hasAntiAffinityTo(router, &pods[i]) || hasAntiAffinityTo(&pods[i], router) {
 			return false
 		}
 		taken := requests(&pods[i])
@@ -89,7 +89,7 @@ func fits(router *corev1.Pod, node *corev1.Node, pods []corev1.Pod) bool {
 }
 
 // hasAntiAffinityTo reports whether a required anti-affinity term of pod may match other, so that they cannot share a node.
-func repels(pod, other *corev1.Pod) bool {
+func hasAntiAffinityTo(pod, other *corev1.Pod) bool {
 	return slices.ContainsFunc(requiredAntiAffinity(pod), func(term corev1.PodAffinityTerm) bool {
 		ownNamespaceOnly := len(term.Namespaces) == 0 && term.NamespaceSelector == nil
 		if ownNamespaceOnly && pod.Namespace != other.Namespace {

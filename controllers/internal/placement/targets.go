@@ -33,7 +33,7 @@ func (m move) targets(level Level) (targets []*corev1.Node) {
 	var rivals []*corev1.Node
 	for _, name := range slices.Sorted(maps.Keys(m.nodes)) {
 		switch node := m.nodes[name]; {
-		case !selected(node) || !isOpen(node) || !allowed(node):
+		case !selected(node) || !isSchedulable(node) || !allowed(node):
 		case m.improves(level, node):
 			targets = append(targets, node)
 		default:
@@ -159,8 +159,8 @@ func dependsOnOtherPods(pod *corev1.Pod) bool {
 	}
 	beyondNode := func(term corev1.PodAffinityTerm) bool { return term.TopologyKey != corev1.LabelHostname }
 	affinity := pod.Spec.Affinity
-	needsCompany := affinity != nil && affinity.PodAffinity != nil && len(affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0
-	return needsCompany || slices.ContainsFunc(requiredAntiAffinity(pod), beyondNode) ||
+	requiresAffinity := affinity != nil && affinity.PodAffinity != nil && len(affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0
+	return requiresAffinity || slices.ContainsFunc(requiredAntiAffinity(pod), beyondNode) ||
 		slices.ContainsFunc(pod.Spec.TopologySpreadConstraints, countsOthers)
 }
 

@@ -20,12 +20,12 @@ import (
 // server would refuse the replacement, or a pending pod would take the only free capacity. An update that needs a new node
 // continues, because only a pending pod makes an autoscaler add a node.
 func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod, nodes map[string]*corev1.Node) (Obstacle, error) {
-	successor, err := admit(ctx, api, set, router, true)
+	successor, err := checkAdmission(ctx, api, set, router, true)
 	if err != nil || successor.obstacle.Message != "" {
 		return successor.obstacle, err
 	}
 	own := nodes[router.Spec.NodeName]
-	if own == nil || !isOpen(own) || changesRules(successor.pod, router) {
+	if own == nil || !isSchedulable(own) || changesSchedulingRules(successor.pod, router) {
 		return Obstacle{}, nil
 	}
 	// Check the other nodes first. That is cheaper than listing the pending pods, whose number is unbounded.
@@ -43,7 +43,7 @@ func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, route
 }
 
 // changesSchedulingRules reports whether successor differs from router in its priority class or its required anti-affinity.
-func changesRules(successor, router *corev1.Pod) bool {
+func changesSchedulingRules(successor, router *corev1.Pod) bool {
 	sameAntiAffinity := equality.Semantic.DeepEqual(requiredAntiAffinity(router), requiredAntiAffinity(successor))
 	return !sameAntiAffinity || successor.Spec.PriorityClassName != router.Spec.PriorityClassName
 }
@@ -92,7 +92,7 @@ func isContested(ctx context.Context, live client.Reader, router, successor *cor
 func mayFitElsewhere(ctx context.Context, live client.Reader, successor *corev1.Pod, own *corev1.Node, nodes map[string]*corev1.Node) (bool, error) {
 	selected := selectedBy(successor)
 	others := slices.DeleteFunc(slices.Collect(maps.Values(nodes)), func(node *corev1.Node) bool {
-		return node.Name == own.Name || !selected(node) || !isOpen(node)
+		return node.Name == own.Name || !selected(node) || !isSchedulable(node)
 	})
 	if len(others) > maxNodesRead {
 		return true, nil

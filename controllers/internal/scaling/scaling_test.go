@@ -60,7 +60,7 @@ func (m *model) decides(number int, routers []int) bool {
 }
 
 func (m *model) operate() Wait {
-	state := State{Desired: m.desired, Size: m.size, Count: m.count, Announcing: true, LastVotes: true}
+	state := State{Desired: m.desired, Size: m.size, Count: m.count, Announcing: true, LastHasVoted: true}
 	for _, number := range slices.Sorted(maps.Keys(m.routers)) {
 		r := m.routers[number]
 		state.Pods = append(state.Pods, Pod{
@@ -258,7 +258,7 @@ func TestNeededRouterCountsWhenItVotes(t *testing.T) {
 	if step := Next(state); step.Count != 1 {
 		t.Errorf("before the new router votes, the step is %+v", step)
 	}
-	state.LastVotes = true
+	state.LastHasVoted = true
 	if step := Next(state); step.Count != 2 {
 		t.Errorf("when the new router votes, the step is %+v", step)
 	}
@@ -294,7 +294,7 @@ func TestScalingToZeroAndBackWithTwoLostRouters(t *testing.T) {
 // Three routers are scaled to zero and back, while the last one is still stopping.
 func TestPodThatStillStopsIsCountedBeforeASecondOneStarts(t *testing.T) {
 	stopping := Pod{Number: 2, Scheduled: true, Runs: true, Stopping: true, Current: true}
-	state := State{Size: 3, Count: 3, LastVotes: true, Pods: []Pod{stopping}}
+	state := State{Size: 3, Count: 3, LastHasVoted: true, Pods: []Pod{stopping}}
 	var steps []string
 	for _, state.Desired = range []int{0, 3, 3, 3} {
 		step := Next(state)

@@ -111,7 +111,7 @@ func (s *search) stepsFrom(v view) []Step {
 	if known {
 		return steps
 	}
-	state := State{Size: int(v.size), Count: int(v.count), LastVotes: true, overlooksLeftOver: s.overlooksLeftOver}
+	state := State{Size: int(v.size), Count: int(v.count), LastHasVoted: true, ignoreLeftOver: s.overlooksLeftOver}
 	for serving := range v.running.subsets() {
 		for _, trouble := range troubles {
 			state.Pods = v.observe(serving, trouble)

@@ -18,7 +18,7 @@ type Count struct {
 
 // WithRouters returns the Count to publish after c for the given number of routers. It increments Serial if that number
 // differs.
-func (c Count) Then(routers int32) Count {
+func (c Count) WithRouters(routers int32) Count {
 	if routers == c.Routers {
 		return c
 	}

@@ -88,11 +88,11 @@ type Cluster struct {
 // Awaited returns the entry of others whose running or failed trial a WampCluster must wait for, or nil if it may start its
 // own trial. If deferToCandidates is true, it also waits for an entry with Candidate set. The result does not depend on the
 // order of others.
-func Awaited(others []Cluster, yields bool) *Cluster {
+func Awaited(others []Cluster, deferToCandidates bool) *Cluster {
 	var awaited *Cluster
 	for i := range others {
 		other := &others[i]
-		relevant := other.State != None || yields && other.Candidate
+		relevant := other.State != None || deferToCandidates && other.Candidate
 		if relevant && (awaited == nil || other.precedes(awaited)) {
 			awaited = other
 		}

@@ -53,11 +53,11 @@ func (k kind) mayNeedCleaning(text []byte) bool {
 // clean removes undecodable values from value, which is an object, a list or a watch event. It reports whether it has
 // changed anything.
 func (k kind) clean(value any) (changed bool) {
-	object := at[map[string]any](value)
+	object := valueAt[map[string]any](value)
 	if object == nil {
 		return false
 	}
-	for _, inner := range append(at[[]any](object, "items"), object["object"]) {
+	for _, inner := range append(valueAt[[]any](object, "items"), object["object"]) {
 		changed = k.clean(inner) || changed
 	}
 	if object["kind"] != k.name {
@@ -66,7 +66,7 @@ func (k kind) clean(value any) (changed bool) {
 	// Values removed from a status are not reported to the user, because the operator recomputes the status.
 	prune(map[string]any{"status": object["status"]}, "", asJSON(k.statusesDecode), func(string, any) { changed = true })
 
-	pod := at[map[string]any](object, "spec", "pod")
+	pod := valueAt[map[string]any](object, "spec", "pod")
 	report := func(problem string) {
 		changed = unstructured.SetNestedField(object, problem, "metadata", "annotations", Annotation) == nil
 	}
@@ -119,19 +119,19 @@ func removeInvalidQuantities(pod map[string]any, report func(problem string)) {
 		}
 	}
 	for _, kind := range []string{"limits", "requests"} {
-		list := at[map[string]any](pod, "resources", kind)
+		list := valueAt[map[string]any](pod, "resources", kind)
 		for _, name := range slices.Sorted(maps.Keys(list)) {
 			check(list, "resources."+kind, name)
 		}
 	}
-	for i, variable := range at[[]any](pod, "env") {
-		check(at[map[string]any](variable, "valueFrom", "resourceFieldRef"), fmt.Sprintf("env[%d].valueFrom.resourceFieldRef", i), "divisor")
+	for i, variable := range valueAt[[]any](pod, "env") {
+		check(valueAt[map[string]any](variable, "valueFrom", "resourceFieldRef"), fmt.Sprintf("env[%d].valueFrom.resourceFieldRef", i), "divisor")
 	}
 }
 
 // valueAt returns the field of a decoded JSON value at path. It returns the zero value if the field is missing or is not a
 // T.
-func at[T any](value any, path ...string) T {
+func valueAt[T any](value any, path ...string) T {
 	for _, name := range path {
 		fields, _ := value.(map[string]any)
 		value = fields[name]

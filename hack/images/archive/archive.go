@@ -47,7 +47,7 @@ type Image struct {
 }
 
 // etcFiles holds the files in /etc that Go and C programs need to look up users, groups and hosts.
-var etc = map[string]string{
+var etcFiles = map[string]string{
 	"etc/passwd":        "root:x:0:0:root:/root:/sbin/nologin\nnonroot:x:65532:65532:nonroot:/home/nonroot:/sbin/nologin\n",
 	"etc/group":         "root:x:0:\nnonroot:x:65532:\n",
 	"etc/nsswitch.conf": "hosts: files dns\n",
@@ -114,7 +114,7 @@ func (img Image) config(layers ...v1.Hash) *v1.ConfigFile {
 func (img Image) layer() ([]byte, error) {
 	contents := map[string][]byte{}
 	modes := map[string]int64{}
-	for name, text := range etc {
+	for name, text := range etcFiles {
 		contents[name], modes[name] = []byte(text), 0o644
 	}
 	for mode, files := range map[int64]map[string]string{0o755: img.Files, 0o644: img.Documents} {

@@ -215,7 +215,7 @@ func Nearest(examples []Document, f Field) []Document {
 
 // TrimmedTo returns a copy of d without the optional lists and objects that are not on f.Path. The result may violate rules
 // that concern several fields.
-func (d Document) Around(f Field) Document {
+func (d Document) TrimmedTo(f Field) Document {
 	spec := schemas.Of(d["kind"].(string)).Properties["spec"]
 	var path []string
 	if f.Path[0] == "spec" {

@@ -74,7 +74,7 @@ func generate(random *rand.Rand) *Case {
 	for i := range c.Truth.Instances {
 		c.Roles = append(c.Roles, view.RoleOf(&c.Truth.Instances[i], c.Truth.Invoke, c.Truth.Active))
 	}
-	c.Problems = view.NewProblems(view.JudgeService(service, &c.Truth)).Problems
+	c.Problems = view.NewProblems(view.EvaluateService(service, &c.Truth)).Problems
 
 	behind := random.IntN(2 * len(routers))
 	for i, name := range routers {

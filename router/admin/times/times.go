@@ -13,7 +13,7 @@ import (
 
 // Since subtracts the earlier histogram before from now. If the counters were reset in between, it returns now.
 func Since(now, before v1alpha1.RouterTimes) v1alpha1.RouterTimes {
-	if beganAnew(now, before) {
+	if wasReset(now, before) {
 		return now
 	}
 	out := v1alpha1.RouterTimes{Count: now.Count - before.Count, Short: now.Short - before.Short, Seconds: now.Seconds - before.Seconds}
@@ -26,14 +26,14 @@ func Since(now, before v1alpha1.RouterTimes) v1alpha1.RouterTimes {
 	return out
 }
 
-func beganAnew(now, before v1alpha1.RouterTimes) bool {
+func wasReset(now, before v1alpha1.RouterTimes) bool {
 	return before.Count > now.Count || before.Short > now.Short
 }
 
 // CalleeSince returns a callee's call durations and its number of failed calls between two reports. It allows for a reset of
 // the counters, which happens when the callee's session registers the procedure again.
 func CalleeSince(now, before v1alpha1.RouterCalleeFigures) (recent v1alpha1.RouterTimes, failed uint64) {
-	if beganAnew(now.Times, before.Times) || before.Errors > now.Errors || before.Timeouts > now.Timeouts {
+	if wasReset(now.Times, before.Times) || before.Errors > now.Errors || before.Timeouts > now.Timeouts {
 		before = v1alpha1.RouterCalleeFigures{}
 	}
 	return Since(now.Times, before.Times), now.Errors - before.Errors + now.Timeouts - before.Timeouts

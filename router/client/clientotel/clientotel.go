@@ -50,7 +50,7 @@ func (t tracer) StartSending(ctx context.Context, operation client.Operation) (c
 	ctx, span := t.Start(ctx, name, trace.WithSpanKind(kind), attributesOf(operation, "publish"))
 	headers := propagation.MapCarrier{}
 	propagation.TraceContext{}.Inject(ctx, headers)
-	return client.TraceContext{Parent: headers[parentHeader], State: headers[stateHeader]}, ending(span, operation, errorURI)
+	return client.TraceContext{Parent: headers[parentHeader], State: headers[stateHeader]}, spanEnder(span, operation, errorURI)
 }
 
 func (t tracer) StartHandling(ctx context.Context, operation client.Operation, parent client.TraceContext) (context.Context, func(error)) {
@@ -60,7 +60,7 @@ func (t tracer) StartHandling(ctx context.Context, operation client.Operation, p
 	}
 	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{parentHeader: parent.Parent, stateHeader: parent.State})
 	ctx, span := t.Start(ctx, cmp.Or(operation.Declared, "*"), trace.WithSpanKind(kind), attributesOf(operation, "process"))
-	return ctx, ending(span, operation, func(err error) string { return inside.AnswerURI(err, ctx.Err()) })
+	return ctx, spanEnder(span, operation, func(err error) string { return inside.AnswerURI(err, ctx.Err()) })
 }
 
 // attributesOf returns the initial attributes of the operation's span. verb is the messaging.operation.name, which only
@@ -81,7 +81,7 @@ func attributesOf(operation client.Operation, verb string) trace.SpanStartOption
 
 // spanEnder returns a function that ends span. It records only the URI or type of an error, because the error's text may
 // contain user data. statusOf returns the status code of a failed call, or "" if the call got no answer.
-func ending(span trace.Span, operation client.Operation, statusOf func(error) string) func(error) {
+func spanEnder(span trace.Span, operation client.Operation, statusOf func(error) string) func(error) {
 	return func(err error) {
 		defer span.End()
 		status := "OK"

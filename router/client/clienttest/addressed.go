@@ -21,14 +21,14 @@ func (c *Client) StandInAs(instance, uri string, handler client.Handler, options
 		all = options[len(options)-1].Options()
 	}
 	all[instanceOption] = instance
-	_, err := c.others.Client().Register(c.t.Context(), uri, handler, all)
+	_, err := c.driver.Client().Register(c.t.Context(), uri, handler, all)
 	c.must(err)
 }
 
 // CallAll calls every callee of a procedure: the service under test, or else the procedure's stand-ins. It accepts the same
 // arguments as [client.Client.CallAll].
 func (c *Client) CallAll(procedure string, args ...any) ([]client.Outcome, error) {
-	return c.others.Client().CallAll(c.t.Context(), procedure, args...)
+	return c.driver.Client().CallAll(c.t.Context(), procedure, args...)
 }
 
 func instanceIn(hello *wamp.Message) string {
@@ -41,7 +41,7 @@ func instanceIn(hello *wamp.Message) string {
 // pool returns the callees of uri: the registration of the service under test, or the latest stand-in for each instance
 // name.
 func (r *router) pool(uri string) (pool []*binding) {
-	best := r.best(uri)
+	best := r.bestMatch(uri)
 	for _, b := range r.registrations {
 		if best != nil && b.peer == best.peer && b.uri == best.uri && b.match == best.match {
 			pool = slices.DeleteFunc(pool, func(earlier *binding) bool { return earlier.instance == b.instance })

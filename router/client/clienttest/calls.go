@@ -25,7 +25,7 @@ type invocation struct {
 
 // bestMatch returns the registration that receives the calls of uri, or nil. Among equally good matches it returns the
 // latest.
-func (r *router) best(uri string) *binding {
+func (r *router) bestMatch(uri string) *binding {
 	var exact *binding
 	var patterns pattern.Index[*binding]
 	for _, b := range r.registrations {
@@ -44,7 +44,7 @@ func (r *router) call(from *peer, m *wamp.Message) {
 		r.findCallees(from, m)
 		return
 	}
-	callee := r.best(m.URI)
+	callee := r.bestMatch(m.URI)
 	if session, names := m.Dict.Uint(addressed.Option); names {
 		callee = r.addressee(m.URI, wamp.ID(session))
 		if callee == nil {
@@ -94,7 +94,7 @@ func (r *router) answer(m *wamp.Message) {
 	}
 	answer := wamp.Message{Type: wamp.Result, Request: c.request, Payload: m.Payload}
 	if m.Type == wamp.Error {
-		uri, payload := r.passedOn(m.URI, m.Payload)
+		uri, payload := r.errorForCaller(m.URI, m.Payload)
 		answer = wamp.Message{Type: wamp.Error, Of: wamp.Call, Request: c.request, URI: uri, Payload: payload}
 	}
 	if progress {
@@ -107,7 +107,7 @@ func (r *router) answer(m *wamp.Message) {
 
 // errorForCaller converts a handler's error to the error that its caller receives. The handler has run, so if it returns the
 // refusal of a nested call, the caller must not see that error marked as not executed.
-func (r *router) passedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {
+func (r *router) errorForCaller(uri string, payload wamp.Payload) (string, wamp.Payload) {
 	if r.realistic {
 		return refusals.PassedOn(uri, payload)
 	}

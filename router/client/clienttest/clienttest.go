@@ -23,8 +23,8 @@ import (
 
 const (
 	// waitTimeout limits each wait for the service under test, so that a test fails instead of hanging.
-	patience = time.Minute
-	poll     = time.Millisecond
+	waitTimeout  = time.Minute
+	pollInterval = time.Millisecond
 )
 
 // Client simulates the callers, publishers, callees and routers around one Service under test.
@@ -34,8 +34,8 @@ type Client struct {
 	service inside.Service
 	// driver is a second Service that acts for the test: it sends the test's calls and events, registers the stand-ins, and
 	// records the events of the service under test.
-	others       *client.Service
-	othersInside inside.Service
+	driver          *client.Service
+	driverInternals inside.Service
 
 	mu        sync.Mutex
 	published []*client.Event
@@ -45,10 +45,10 @@ type Client struct {
 // are not used, and its jobs run only after [Client.StartJobs].
 func New(t testing.TB, service *client.Service) *Client {
 	t.Helper()
-	c := &Client{t: t, router: newRouter(), others: client.NewService()}
+	c := &Client{t: t, router: newRouter(), driver: client.NewService()}
 	t.Cleanup(c.router.wait)
-	c.others.Subscribe("", c.record, client.SubscribeOptions{Match: client.MatchPrefix})
-	c.othersInside = c.run(c.others, true)
+	c.driver.Subscribe("", c.record, client.SubscribeOptions{Match: client.MatchPrefix})
+	c.driverInternals = c.run(c.driver, true)
 	c.service = c.run(service, false)
 	// Otherwise the service's stop would wait forever for an endless stream.
 	t.Cleanup(c.router.interruptCalls)
@@ -73,8 +73,8 @@ func (c *Client) run(service *client.Service, isTest bool) inside.Service {
 	case <-service.Ready():
 	case <-ended:
 		c.t.Fatalf("the service has failed: %v", err)
-	case <-time.After(patience):
-		c.t.Fatalf("the service is not ready after %v", patience)
+	case <-time.After(waitTimeout):
+		c.t.Fatalf("the service is not ready after %v", waitTimeout)
 	}
 	return attached
 }
@@ -126,7 +126,7 @@ func (c *Client) StandIn(uri string, handler client.Handler, options ...client.R
 	for _, o := range options {
 		all = append(all, o.Options())
 	}
-	_, err := c.others.Client().Register(c.t.Context(), uri, handler, all...)
+	_, err := c.driver.Client().Register(c.t.Context(), uri, handler, all...)
 	c.must(err)
 }
 
@@ -137,13 +137,13 @@ func (c *Client) Call(procedure string, args ...any) (*client.Result, error) {
 
 // CallContext is Call with a context, whose end cancels the call.
 func (c *Client) CallContext(ctx context.Context, procedure string, args ...any) (*client.Result, error) {
-	return c.others.Client().Call(ctx, procedure, args...)
+	return c.driver.Client().Call(ctx, procedure, args...)
 }
 
 // Publish publishes an event, and waits until the service's handlers and loops over Events have processed it.
 func (c *Client) Publish(topic string, args ...any) {
 	c.t.Helper()
-	c.must(c.others.Publish(c.t.Context(), topic, append(slices.Clip(args), client.PublishOptions{Acknowledge: true})...))
+	c.must(c.driver.Publish(c.t.Context(), topic, append(slices.Clip(args), client.PublishOptions{Acknowledge: true})...))
 	c.awaitIdle(c.service)
 }
 
@@ -152,7 +152,7 @@ func (c *Client) Published() []*client.Event {
 	c.t.Helper()
 	// This round trip ensures that the router has received the service's events.
 	c.service.Idle(c.t.Context())
-	c.awaitIdle(c.othersInside)
+	c.awaitIdle(c.driverInternals)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.published)
@@ -179,9 +179,9 @@ func (c *Client) awaitIdle(service inside.Service) {
 
 func (c *Client) await(failure string, done func() bool) {
 	c.t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(poll) {
+	for deadline := time.Now().Add(waitTimeout); !done(); time.Sleep(pollInterval) {
 		if time.Now().After(deadline) {
-			c.t.Fatalf("%s after %v", failure, patience)
+			c.t.Fatalf("%s after %v", failure, waitTimeout)
 		}
 	}
 }
@@ -225,7 +225,7 @@ func (j *Jobs) Finish() error {
 	select {
 	case <-j.returned:
 		return j.err
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		return errors.New("a job has not returned although its context has ended")
 	}
 }

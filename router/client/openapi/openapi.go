@@ -28,11 +28,11 @@ func Describe(service *client.Service, info Info) ([]byte, error) {
 	types := newSchemas()
 	paths := object{}
 	for _, procedure := range service.Signatures() {
-		argument, err := types.of(procedure.Argument)
+		argument, err := types.schemaOf(procedure.Argument)
 		if err != nil {
 			return nil, fmt.Errorf("describing the argument of %s: %w", procedure.URI, err)
 		}
-		answer, err := types.answerWith(procedure.Result)
+		answer, err := types.responseSchema(procedure.Result)
 		if err != nil {
 			return nil, fmt.Errorf("describing the result of %s: %w", procedure.URI, err)
 		}

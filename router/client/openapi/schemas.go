@@ -22,8 +22,8 @@ type schemas struct {
 	// components maps OpenAPI component names to the schemas of named structs.
 	components map[string]*jsonschema.Schema
 	// overrides maps types to the schemas to use instead of those that package jsonschema would derive.
-	supplied map[reflect.Type]*jsonschema.Schema
-	visited  map[reflect.Type]bool
+	overrides map[reflect.Type]*jsonschema.Schema
+	visited   map[reflect.Type]bool
 }
 
 // anyValue is a placeholder type for an override that allows every value; fixPointerSchemas removes it. Without a type, the
@@ -36,7 +36,7 @@ func newSchemas() *schemas {
 	return &schemas{
 		components: map[string]*jsonschema.Schema{},
 		visited:    map[reflect.Type]bool{},
-		supplied: map[reflect.Type]*jsonschema.Schema{
+		overrides: map[reflect.Type]*jsonschema.Schema{
 			reflect.TypeFor[time.Time]():   {Type: "string", Format: "date-time"},
 			reflect.TypeFor[json.Number](): {Type: "number"},
 		},
@@ -44,7 +44,7 @@ func newSchemas() *schemas {
 }
 
 // responseSchema returns the schema of the HTTP response for a handler with the given result type.
-func (s *schemas) answerWith(result reflect.Type) (object, error) {
+func (s *schemas) responseSchema(result reflect.Type) (object, error) {
 	several := []reflect.Type{
 		reflect.TypeFor[client.Args](), reflect.TypeFor[client.Kwargs](), reflect.TypeFor[*client.Message](),
 		reflect.TypeFor[*client.Result](), reflect.TypeFor[*client.Invocation](), reflect.TypeFor[*client.Event](), reflect.TypeFor[any](),
@@ -52,49 +52,49 @@ func (s *schemas) answerWith(result reflect.Type) (object, error) {
 	if slices.Contains(several, result) {
 		return object{"type": "object", "properties": object{"args": object{"type": "array"}, "kwargs": object{"type": "object"}}}, nil
 	}
-	schema, err := s.of(result)
+	schema, err := s.schemaOf(result)
 	return object{"type": "object", "required": []string{"args"}, "properties": object{"args": listOf(schema)}}, err
 }
 
-// of returns the schema of a type.
-func (s *schemas) of(t reflect.Type) (*jsonschema.Schema, error) {
-	if err := s.supply(t); err != nil {
+// schemaOf returns the schema of a type.
+func (s *schemas) schemaOf(t reflect.Type) (*jsonschema.Schema, error) {
+	if err := s.addOverrides(t); err != nil {
 		return nil, err
 	}
 	return s.derive(t)
 }
 
 func (s *schemas) derive(t reflect.Type) (*jsonschema.Schema, error) {
-	schema, err := jsonschema.ForType(t, &jsonschema.ForOptions{TypeSchemas: s.supplied})
+	schema, err := jsonschema.ForType(t, &jsonschema.ForOptions{TypeSchemas: s.overrides})
 	if err != nil {
 		return nil, err
 	}
-	correct(schema)
+	fixPointerSchemas(schema)
 	return schema, nil
 }
 
 // addOverrides adds to s.overrides the schemas needed for t and for the types that t contains.
-func (s *schemas) supply(t reflect.Type) error {
-	if s.visited[t] || s.supplied[t] != nil {
+func (s *schemas) addOverrides(t reflect.Type) error {
+	if s.visited[t] || s.overrides[t] != nil {
 		return nil
 	}
 	s.visited[t] = true
 	kind := t.Kind()
 	switch {
 	case implements[json.Marshaler](t):
-		s.supplied[t] = &jsonschema.Schema{Type: anyValue}
+		s.overrides[t] = &jsonschema.Schema{Type: anyValue}
 	case implements[encoding.TextMarshaler](t):
-		s.supplied[t] = &jsonschema.Schema{Type: "string"}
+		s.overrides[t] = &jsonschema.Schema{Type: "string"}
 	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && !encodesItself(t.Elem()):
-		s.supplied[t] = &jsonschema.Schema{Types: []string{"null", "string"}}
+		s.overrides[t] = &jsonschema.Schema{Types: []string{"null", "string"}}
 	case kind == reflect.Struct:
-		return s.supplyStruct(t)
+		return s.addStructOverride(t)
 	case kind == reflect.Map:
-		values, err := s.of(t.Elem())
-		s.supplied[t] = &jsonschema.Schema{Types: []string{"null", "object"}, AdditionalProperties: values}
+		values, err := s.schemaOf(t.Elem())
+		s.overrides[t] = &jsonschema.Schema{Types: []string{"null", "object"}, AdditionalProperties: values}
 		return err
 	case kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Array:
-		return s.supply(t.Elem())
+		return s.addOverrides(t.Elem())
 	}
 	return nil
 }
@@ -107,16 +107,16 @@ func encodesItself(t reflect.Type) bool {
 	return implements[json.Marshaler](t) || implements[encoding.TextMarshaler](t)
 }
 
-func (s *schemas) supplyStruct(t reflect.Type) error {
+func (s *schemas) addStructOverride(t reflect.Type) error {
 	schema := &jsonschema.Schema{}
 	if t.Name() != "" {
 		name := s.freeName(t)
 		s.components[name] = schema
-		s.supplied[t] = &jsonschema.Schema{Ref: "#/components/schemas/" + name}
+		s.overrides[t] = &jsonschema.Schema{Ref: "#/components/schemas/" + name}
 	}
 	fields := jsonFields(t)
 	for _, field := range fields {
-		if err := s.supply(field.Type); err != nil {
+		if err := s.addOverrides(field.Type); err != nil {
 			return err
 		}
 	}
@@ -127,7 +127,7 @@ func (s *schemas) supplyStruct(t reflect.Type) error {
 	*schema = *derived
 	schema.AdditionalProperties = nil // handlers ignore unknown fields, and a new field of a result must break no caller
 	if t.Name() == "" {
-		s.supplied[t] = schema
+		s.overrides[t] = schema
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func (s *schemas) freeName(t reflect.Type) string {
 
 // fixPointerSchemas recursively repairs the overrides that package jsonschema has made nullable for pointers. It removes the
 // anyValue placeholder, and rewrites a nullable $ref as an anyOf.
-func correct(schema *jsonschema.Schema) {
+func fixPointerSchemas(schema *jsonschema.Schema) {
 	if schema == nil {
 		return
 	}
@@ -158,8 +158,8 @@ func correct(schema *jsonschema.Schema) {
 		schema.Ref = ""
 		schema.Types = nil
 	}
-	correct(schema.Items)
+	fixPointerSchemas(schema.Items)
 	for _, property := range schema.Properties {
-		correct(property)
+		fixPointerSchemas(property)
 	}
 }

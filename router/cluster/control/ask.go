@@ -13,15 +13,15 @@ import (
 
 // pendingAsk is a local session's REGISTER that waits for approval by the procedure's owner.
 type pendingAsk struct {
-	number    uint64
-	key       registry.RecordKey
-	slot      *registry.Slot
-	invoke    registry.Policy
-	flags     registry.RegistrationFlags
-	callee    registry.CalleeHandle
-	done      func(wamp.ID, error)
-	followers []follower // the session's later REGISTERs that wait for this one
-	deadline  time.Time
+	number     uint64
+	key        registry.RecordKey
+	slot       *registry.Slot
+	invoke     registry.Policy
+	flags      registry.RegistrationFlags
+	callee     registry.CalleeHandle
+	done       func(wamp.ID, error)
+	dependents []dependentRequest // the session's later REGISTERs that wait for this one
+	deadline   time.Time
 	// notBefore is the earliest time at which the request may be sent or resent.
 	notBefore time.Time
 	sentTo    *registry.Member // the owner it was sent to; nil if it must be sent
@@ -32,7 +32,7 @@ type pendingAsk struct {
 }
 
 // dependentRequest is a REGISTER that waits until the owner has answered an earlier request of the same session.
-type follower struct {
+type dependentRequest struct {
 	done   func(wamp.ID, error)
 	resume func()
 }
@@ -47,7 +47,7 @@ func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags r
 	if single {
 		m.noteIfTaken(service, k)
 	}
-	if single && !m.stands(service, k.Session) {
+	if single && !m.isCandidate(service, k.Session) {
 		m.registerInSingleService(&serviceRegistration{
 			key: k, service: service, invoke: invoke, flags: flags, callee: c, done: done, deadline: m.Now.Add(OwnerTimeout),
 		})
@@ -82,7 +82,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 		return
 	}
 	if a := m.askOf[k]; a != nil {
-		m.follow(a, done, func() { m.Register(k, invoke, flags, c, done) })
+		m.addDependent(a, done, func() { m.Register(k, invoke, flags, c, done) })
 		return
 	}
 	m.flushHeld() // the owner needs the session's record to decide
@@ -189,7 +189,7 @@ func (m *Machine) closeAsks(session wamp.ID) {
 	for _, a := range open {
 		a.closed = true
 		m.dropIfQuiescing(a.callee, a.done)
-		for _, f := range m.takeFollowers(a) {
+		for _, f := range m.takeDependents(a) {
 			m.dropIfQuiescing(a.callee, f.done)
 		}
 	}
@@ -306,32 +306,32 @@ func (m *Machine) failAsk(a *pendingAsk, err *registry.Error) {
 	if !a.closed {
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { a.done(0, err) })
 	}
-	m.startFollowers(a)
+	m.resumeDependents(a)
 }
 
 // addDependent makes a REGISTER wait for the earlier request a. resume is called when a is answered.
-func (m *Machine) follow(a *pendingAsk, done func(wamp.ID, error), resume func()) {
-	a.followers = append(a.followers, follower{done: done, resume: resume})
-	m.followers++
+func (m *Machine) addDependent(a *pendingAsk, done func(wamp.ID, error), resume func()) {
+	a.dependents = append(a.dependents, dependentRequest{done: done, resume: resume})
+	m.dependents++
 	if a.parked {
 		m.parked.requests++
 	}
 }
 
 // takeDependents removes and returns the REGISTERs that wait for the answer to a.
-func (m *Machine) takeFollowers(a *pendingAsk) []follower {
-	followers := a.followers
-	a.followers = nil
-	m.followers -= len(followers)
+func (m *Machine) takeDependents(a *pendingAsk) []dependentRequest {
+	dependents := a.dependents
+	a.dependents = nil
+	m.dependents -= len(dependents)
 	if a.parked {
-		m.parked.requests -= len(followers)
+		m.parked.requests -= len(dependents)
 	}
-	return followers
+	return dependents
 }
 
 // resumeDependents resumes the REGISTERs that waited for the answer to a.
-func (m *Machine) startFollowers(a *pendingAsk) {
-	for _, f := range m.takeFollowers(a) {
+func (m *Machine) resumeDependents(a *pendingAsk) {
+	for _, f := range m.takeDependents(a) {
 		f.resume()
 	}
 }
@@ -378,7 +378,7 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	_, listed := m.OwnRecord(a.key)
 	if listed && a.key.Procedure().IsService() { // a changed declaration has made the session a candidate meanwhile
 		m.declineGrant(from, a.key)
-		m.startFollowers(a)
+		m.resumeDependents(a)
 		return
 	}
 	m.insertGranted(a, registry.Record{Key: a.key, Stamp: g.Stamp, Invoke: g.Invoke, Flags: a.flags, PublicID: g.publicID()})
@@ -388,7 +388,7 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	if !a.key.Procedure().IsService() { // a service's record is confirmed along with its procedures
 		m.ConfirmRegistration(a.key, registrationAnswer(m.Table.IDOf(a.key.Procedure()), a.done))
 	}
-	m.startFollowers(a)
+	m.resumeDependents(a)
 }
 
 // declineGrant informs a procedure's owner that the registration k, which it granted, will not be made.
@@ -411,5 +411,5 @@ func (m *Machine) sendAsksNow() {
 // Pending returns the number of the sessions' requests that are not answered yet. It excludes up to maxParked requests that
 // only wait for a ping of another session of the same instance.
 func (m *Machine) Pending() int {
-	return len(m.asks) + m.followers + len(m.confirmations) + len(m.failover.deferred) - min(m.parked.requests, maxParked)
+	return len(m.asks) + m.dependents + len(m.confirmations) + len(m.failover.deferred) - min(m.parked.requests, maxParked)
 }

@@ -98,13 +98,13 @@ func TestRefusalWaitsOnceForAMemberThatAnswersLate(t *testing.T) {
 	m.advanceRefresh()
 	m.refreshing.since = m.Now.Add(-AckTimeout)
 	m.advanceRefresh()
-	m.decideDoubted()
-	if len(m.doubtedAsks) != 1 {
+	m.decidePostponed()
+	if len(m.postponedAsks) != 1 {
 		t.Fatal("the ask does not wait for the answer of the member that has the grant")
 	}
 	m.onRefreshProbed(busy, m.refreshedProbe)
-	m.decideDoubted()
-	if len(m.doubtedAsks)+len(m.unrefreshed) > 0 {
+	m.decidePostponed()
+	if len(m.postponedAsks)+len(m.unrefreshed) > 0 {
 		t.Error("the ask still waits after the member has answered")
 	}
 }

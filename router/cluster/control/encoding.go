@@ -149,9 +149,9 @@ func (r *recordReader) octet() byte {
 }
 
 // count reads the length of an array, and fails if the remaining input cannot hold that many elements of minSize bytes.
-func (r *recordReader) count(least int) int {
+func (r *recordReader) count(minSize int) int {
 	n := r.number()
-	if n > uint64(len(r.b)/least) {
+	if n > uint64(len(r.b)/minSize) {
 		r.bad, r.b = true, nil
 		return 0
 	}
@@ -200,8 +200,8 @@ func (r *recordReader) records() []registry.Record {
 }
 
 func (r *recordReader) key(k *registry.RecordKey) {
-	what := r.octet()
-	k.Kind, k.Match = registry.RecordKind(what>>4), registry.Match(what&15)
+	kindAndMatch := r.octet()
+	k.Kind, k.Match = registry.RecordKind(kindAndMatch>>4), registry.Match(kindAndMatch&15)
 	k.Session = wamp.ID(r.number())
 	if n := r.number(); n > 0 {
 		r.realm = r.text(n - 1)

@@ -25,7 +25,7 @@ type failureCount struct {
 }
 
 // noteFailure counts that the last active callee, if it is a preferred instance, has been replaced for a cause.
-func (o *observed) noteFailure(v *registry.CalleeList, cause standing.Cause, now time.Time) {
+func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause, now time.Time) {
 	if o.lastPreferred == 0 {
 		return
 	}
@@ -51,7 +51,7 @@ func (o *observed) noteFailure(v *registry.CalleeList, cause standing.Cause, now
 // noteVacancy counts a failure as soon as the last active callee has named its successor, instead of when the successor
 // becomes active. The successor may wait minutes for the lease. That time must not count towards stableAfter, and the
 // restarted instance's failback delay begins during it.
-func (o *observed) noteVacancy(v *registry.CalleeList, now time.Time) {
+func (o *activeHistory) noteVacancy(v *registry.CalleeList, now time.Time) {
 	old := v.LastReleased()
 	if old != nil && old.Stamp == o.last.Stamp {
 		o.noteFailure(v, old.Standing().Handover, now)
@@ -61,7 +61,7 @@ func (o *observed) noteVacancy(v *registry.CalleeList, now time.Time) {
 
 // failbackWait returns how long an instance must be healthy before a failback. The time doubles with each further
 // failure in a row.
-func (o *observed) failbackWait(identity uint64, declared time.Duration) time.Duration {
+func (o *activeHistory) failbackWait(identity uint64, declared time.Duration) time.Duration {
 	wait := declared
 	for range min(o.failures[identity].all-1, 16) {
 		wait = min(max(2*wait, time.Second), max(declared, maxFailbackWait))

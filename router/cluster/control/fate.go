@@ -14,7 +14,7 @@ import (
 
 // postponedAsk is a registration request that conflicts with a callee at an unresponsive member. It waits until that member
 // responds or is declared gone.
-type doubtedAsk struct {
+type postponedAsk struct {
 	queuedAsk
 	member *Peer
 	// probe is the number of the probe that the member has yet to answer, or 0 if the member is unreachable.
@@ -23,21 +23,21 @@ type doubtedAsk struct {
 
 // postponeRefusal postpones a registration request that is about to be refused, if the conflicting callee's member may be
 // lost. It reports whether it did.
-func (m *Machine) awaitFate(from *Peer, a *ask, probe uint64) bool {
+func (m *Machine) postponeRefusal(from *Peer, a *ask, probe uint64) bool {
 	key := a.Key.Procedure()
 	for _, p := range m.Peers {
-		if !m.inDoubt(p, probe) {
+		if !m.mayBeLost(p, probe) {
 			continue
 		}
-		inTheWay := slices.ContainsFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to == p.ID })
-		if procedure, ok := m.Table.Find(key); ok && !inTheWay {
-			inTheWay = procedure.Callees().Find(func(e *registry.Entry) bool { return e.Member == p.Member }) != nil
+		conflicts := slices.ContainsFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to == p.ID })
+		if procedure, ok := m.Table.Find(key); ok && !conflicts {
+			conflicts = procedure.Callees().Find(func(e *registry.Entry) bool { return e.Member == p.Member }) != nil
 		}
-		if inTheWay {
+		if conflicts {
 			if !p.Up.Load() {
 				probe = 0
 			}
-			m.doubtedAsks = append(m.doubtedAsks, doubtedAsk{queuedAsk{from, a}, p, probe})
+			m.postponedAsks = append(m.postponedAsks, postponedAsk{queuedAsk{from, a}, p, probe})
 			return true
 		}
 	}
@@ -47,7 +47,7 @@ func (m *Machine) awaitFate(from *Peer, a *ask, probe uint64) bool {
 // mayBeLost reports whether p is unreachable or has yet to answer probe, and has not been declared gone. In Majority mode
 // that state can last as long as other members reach p. So mayBeLost returns false once Available mode would have given p
 // up.
-func (m *Machine) inDoubt(p *Peer, probe uint64) bool {
+func (m *Machine) mayBeLost(p *Peer, probe uint64) bool {
 	if (p.Up.Load() && p.answeredProbe >= probe) || p.Dropped.Load() {
 		return false
 	}
@@ -55,10 +55,10 @@ func (m *Machine) inDoubt(p *Peer, probe uint64) bool {
 }
 
 // decidePostponed decides the postponed registration requests whose wait is over, as many as one step can handle.
-func (m *Machine) decideDoubted() {
-	var due []doubtedAsk
-	m.doubtedAsks = slices.DeleteFunc(m.doubtedAsks, func(d doubtedAsk) bool {
-		if len(due) == 4*m.MaxStepSize || m.inDoubt(d.member, d.probe) {
+func (m *Machine) decidePostponed() {
+	var due []postponedAsk
+	m.postponedAsks = slices.DeleteFunc(m.postponedAsks, func(d postponedAsk) bool {
+		if len(due) == 4*m.MaxStepSize || m.mayBeLost(d.member, d.probe) {
 			return false
 		}
 		due = append(due, d)

@@ -65,7 +65,7 @@ func (m *Machine) decideAsk(from *Peer, a *ask, probe uint64) {
 		m.Refresh(func() { m.decideAsk(from, a, m.refreshedProbe) })
 		return
 	}
-	if g.Error != "" && m.awaitFate(from, a, probe) {
+	if g.Error != "" && m.postponeRefusal(from, a, probe) {
 		return
 	}
 	g.Ask, g.Epoch, g.Key = a.Ask, epoch, a.Key
@@ -198,11 +198,11 @@ func (m *Machine) refuseQueued() {
 }
 
 // replayQueued retries the queued registration requests whose slots satisfy selected, and keeps the others.
-func (m *Machine) replayQueued(now func(registry.SlotID) bool) {
+func (m *Machine) replayQueued(selected func(registry.SlotID) bool) {
 	queued := m.queuedAsks
 	m.queuedAsks = nil
 	for _, q := range queued {
-		if now(registry.SlotOf(registry.RegistrationID(q.ask.Key.Realm, q.ask.Key.Match, q.ask.Key.URI))) {
+		if selected(registry.SlotOf(registry.RegistrationID(q.ask.Key.Realm, q.ask.Key.Match, q.ask.Key.URI))) {
 			m.onAsk(q.from, q.ask)
 		} else {
 			m.queuedAsks = append(m.queuedAsks, q)

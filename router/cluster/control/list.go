@@ -228,7 +228,7 @@ func (m *Machine) RemoveOwn(k registry.RecordKey) {
 // onRecordsChange applies a change to the local copy of p's record list, if the change starts at the copy's version. After a
 // gap, it requests the whole list instead. It applies at most limit records, and returns their number plus 1. The copy gets
 // the new version with the last record.
-func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, most int) int {
+func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, limit int) int {
 	if d.From != p.Version {
 		if d.To > p.Version {
 			m.pull(p)
@@ -236,14 +236,14 @@ func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, most int) int {
 		d.Add, d.Remove = nil, nil
 		return 1
 	}
-	removed := d.Remove[:min(most, len(d.Remove))]
+	removed := d.Remove[:min(limit, len(d.Remove))]
 	for _, k := range removed {
 		m.removeCopy(p, k, false)
 		if k.Kind == registry.RegistrationRecord {
 			m.settleGrant(p.ID, k)
 		}
 	}
-	added := d.Add[:min(most-len(removed), len(d.Add))]
+	added := d.Add[:min(limit-len(removed), len(d.Add))]
 	for _, e := range added {
 		m.addCopy(p, e)
 	}

@@ -15,7 +15,7 @@ const (
 )
 
 // countMemory reports a change in the memory that a realm's registry records use.
-func (m *Machine) count(realm string, bytes int) {
+func (m *Machine) countMemory(realm string, bytes int) {
 	if m.CountMemory != nil {
 		m.CountMemory(realm, bytes)
 	}

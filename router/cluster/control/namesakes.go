@@ -24,11 +24,11 @@ const (
 	namesakeWait = liveness.ObstructionLimit + 2*time.Second
 	// minNamesakeWait is how long a REGISTER waits at least for an unresponsive older session of the same instance, even if
 	// namesakeWait has passed.
-	leastNamesakeWait = 2 * time.Second
+	minNamesakeWait = 2 * time.Second
 	// maxNamesakes is how many older sessions of an instance one REGISTER pings.
 	maxNamesakes = 4
 	// suspicionInterval is how often the consequences of a session's unanswered ping are evaluated again.
-	weighEvery = 500 * time.Millisecond
+	suspicionInterval = 500 * time.Millisecond
 )
 
 // noteSession adds a session to the index of sessions by instance, or removes it. For a removed local session, it also
@@ -105,8 +105,8 @@ func (m *Machine) awaitedNamesake(a *pendingAsk) (awaited wamp.ID) {
 // pingNamesake pings the callee e, unless it has answered since about askedAt, the time of a REGISTER by the same instance.
 // It reports whether the REGISTER should keep waiting for the callee's session to end.
 func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bool) bool {
-	p := m.proofOf(e.Session)
-	if !p.answeredAt.Before(askedAt.Add(-proofLife / 5)) {
+	p := m.pingHistoryOf(e.Session)
+	if !p.answeredAt.Before(askedAt.Add(-pongValidity / 5)) {
 		return false
 	}
 	if p.unansweredSince.IsZero() || keepsOut && !p.keepsOut || m.Now.Sub(p.sentAt) >= election.PingWait {
@@ -116,30 +116,30 @@ func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bo
 		return false
 	}
 	// Removing thousands of registrations takes many steps, which can outlast namesakeWait.
-	beingRemoved := m.Now.Sub(p.unregisteredAt) < leastNamesakeWait
-	return beingRemoved || m.Now.Sub(p.unansweredSince) < namesakeWait || m.Now.Sub(askedAt) < leastNamesakeWait
+	beingRemoved := m.Now.Sub(p.unregisteredAt) < minNamesakeWait
+	return beingRemoved || m.Now.Sub(p.unansweredSince) < namesakeWait || m.Now.Sub(askedAt) < minNamesakeWait
 }
 
 // updateSuspicion tells package liveness how to treat a local session that has not answered its ping, at most once per
 // suspicionInterval.
-func (m *Machine) weighDoubt(session wamp.ID, p *ping) {
-	callee, ok := p.callee.(contract.Doubtable)
-	if ok && m.Now.Sub(p.weighedAt) >= weighEvery {
-		p.weighedAt = m.Now
-		callee.SetLivenessDoubt(m.doubtAbout(session, p.keepsOut))
+func (m *Machine) updateSuspicion(session wamp.ID, p *ping) {
+	callee, ok := p.callee.(contract.Suspectable)
+	if ok && m.Now.Sub(p.evaluatedAt) >= suspicionInterval {
+		p.evaluatedAt = m.Now
+		callee.SetLivenessDoubt(m.suspicionOf(session, p.keepsOut))
 	}
 }
 
 // clearSuspicion restores the normal treatment of a session that has answered its ping, or cannot be pinged.
-func (p *ping) endDoubt() {
-	if callee, ok := p.callee.(contract.Doubtable); ok {
+func (p *ping) clearSuspicion() {
+	if callee, ok := p.callee.(contract.Suspectable); ok {
 		callee.SetLivenessDoubt(liveness.NoDoubt)
 	}
 }
 
 // suspicionOf returns how to treat a local session while its ping is unanswered. refusesNamesake is true if it blocks a
 // REGISTER by another session of the same instance.
-func (m *Machine) doubtAbout(session wamp.ID, refusesNamesake bool) liveness.Doubt {
+func (m *Machine) suspicionOf(session wamp.ID, refusesNamesake bool) liveness.Doubt {
 	namesakes := m.namesakesOf(session)
 	leased, holdsCalls := m.election.LeasesOf(session)
 	// While a lease ties calls to this session, they could go to no other callee, and a callee that is merely busy would
@@ -148,7 +148,7 @@ func (m *Machine) doubtAbout(session wamp.ID, refusesNamesake bool) liveness.Dou
 		return liveness.Pinged
 	}
 	isNamesake := func(e *registry.Entry) bool { return !e.Left() && slices.Contains(namesakes, e.Session) }
-	doubt := liveness.Pinged
+	suspicion := liveness.Pinged
 	for p, e := range m.ownCallees(session) {
 		list := p.Callees()
 		obstructs := refusesNamesake && list.Invoke == registry.Single
@@ -159,7 +159,7 @@ func (m *Machine) doubtAbout(session wamp.ID, refusesNamesake bool) liveness.Dou
 		if obstructs && !leased {
 			return liveness.Obstructing
 		}
-		doubt = liveness.Suspect
+		suspicion = liveness.Suspect
 	}
-	return doubt
+	return suspicion
 }

@@ -95,7 +95,7 @@ func TestRegistersThatWaitForANamesake(t *testing.T) {
 			{"is removed", func(r *returningInstance) { r.closeOld(0) }, instanceProcedures, 0},
 			{"is removed slowly", func(r *returningInstance) { r.closeOld(time.Second) }, instanceProcedures, 0},
 			{"answers", func(r *returningInstance) { r.onPong(oldSession, true) }, 0, instanceProcedures},
-			{"stays", func(r *returningInstance) { r.pass(leastNamesakeWait) }, 0, instanceProcedures},
+			{"stays", func(r *returningInstance) { r.pass(minNamesakeWait) }, 0, instanceProcedures},
 			{"outlasts the new session", func(r *returningInstance) { r.CloseSession(newSession) }, 0, 0},
 		} {
 			t.Run(kind+"/"+c.name, func(t *testing.T) {

@@ -28,18 +28,18 @@ type ActiveChange struct {
 }
 
 // activeHistory holds the current and past active callees of a procedure, as this replica has seen them.
-type observed struct {
+type activeHistory struct {
 	current Activation
 	// last is the most recent active callee. Unlike current, it is not cleared during a handover. lastPosition is its
 	// position in the order of succession, and lastLeft is why its record was removed.
-	last      Activation
-	lastPlace uint64
-	lastLeft  standing.Cause
+	last         Activation
+	lastPosition uint64
+	lastLeft     standing.Cause
 	// lastCutOff is true if the callee in last was lost while this replica was cut off. It may still be active elsewhere.
-	lastCutOff bool
-	newest     uint64 // the latest position in the order of succession so far
-	changes    []ActiveChange
-	counts     map[string]uint64 // maps each cause to its number of changes
+	lastCutOff     bool
+	latestPosition uint64 // the latest position in the order of succession so far
+	changes        []ActiveChange
+	counts         map[string]uint64 // maps each cause to its number of changes
 	// lastPreferred is the Standing.Identity of the callee in last if failover.prefer names it, and otherwise 0. lastSince
 	// is when that callee became active.
 	lastPreferred uint64
@@ -47,7 +47,7 @@ type observed struct {
 	failures      map[uint64]failureCount // in a row, by identity; see failbackWait
 }
 
-func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
+func (o *activeHistory) start(t *registry.Table, v *registry.CalleeList) {
 	e := v.Active()
 	if len(v.Entries) == 1 && !v.Open() && !v.Held { // a sole callee is active even while its router is unreachable
 		e = &v.Entries[0]
@@ -57,19 +57,19 @@ func (o *observed) start(t *registry.Table, v *registry.CalleeList) {
 		if _, follows := v.Follows(); follows {
 			o.current.Term = v.Tenure(e).Term
 		}
-		o.last, o.lastPlace, o.newest = o.current, e.Place(), e.Place()
+		o.last, o.lastPosition, o.latestPosition = o.current, e.Place(), e.Place()
 	}
 }
 
 // noteRemoval records why e is leaving the callee list, if e is the last active callee.
-func (w *watch) forget(e *registry.Entry) {
+func (w *watch) noteRemoval(e *registry.Entry) {
 	if e.Stamp == w.last.Stamp {
 		w.lastLeft = election.CauseOfLeaving(e)
 	}
 }
 
 // causeOf infers why next, which may be nil, replaces the last active callee.
-func (o *observed) causeOf(v *registry.CalleeList, next *registry.Entry) standing.Cause {
+func (o *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) standing.Cause {
 	last := v.Find(func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp })
 	if last == nil {
 		return cmp.Or(o.lastLeft, standing.Registered)
@@ -80,7 +80,7 @@ func (o *observed) causeOf(v *registry.CalleeList, next *registry.Entry) standin
 		return cause
 	case next == nil:
 		return standing.RouterLost // the last active callee has lost its term
-	case next.Place() > o.newest:
+	case next.Place() > o.latestPosition:
 		return standing.Registered
 	}
 	return standing.Recovered
@@ -124,7 +124,7 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 		w.current = now
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, w.key)
 	}
-	w.newest = max(w.newest, v.LatestPlace())
+	w.latestPosition = max(w.latestPosition, v.LatestPlace())
 	if e != nil && e.Standing().Rank > 0 {
 		w.lastPreferred = e.Standing().Identity
 	}
@@ -140,7 +140,7 @@ func (m *Machine) observeFollower(w *watch, e *registry.Entry, now Activation) {
 	if e != nil {
 		now.CalleeName = m.Table.NameOf(e)
 		w.last = now
-		w.lastPlace = e.Place()
+		w.lastPosition = e.Place()
 	}
 	w.current = now
 	m.emit(activeEvent(w, now))
@@ -195,8 +195,8 @@ func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
 }
 
 // recordChange counts a change, unless the same instance is active again.
-func (m *Machine) recordChange(w *watch, v *registry.CalleeList, now Activation, place uint64) {
-	if place != w.lastPlace && now.Stamp != w.last.Stamp && m.State != Joining && m.declaresActive(w.key) {
+func (m *Machine) recordChange(w *watch, v *registry.CalleeList, now Activation, position uint64) {
+	if position != w.lastPosition && now.Stamp != w.last.Stamp && m.State != Joining && m.declaresActive(w.key) {
 		change := ActiveChange{At: m.Now.UnixMicro(), From: w.last, To: now}
 		if change.To.Cause == string(standing.Returned) { // this replica missed the instance's earlier activation
 			change.To.Cause = string(standing.Recovered)
@@ -211,7 +211,7 @@ func (m *Machine) recordChange(w *watch, v *registry.CalleeList, now Activation,
 		w.noteFailure(v, standing.Cause(change.To.Cause), m.Now)
 	}
 	w.lastPreferred = 0
-	w.last, w.lastPlace, w.lastLeft, w.lastCutOff = now, place, "", false
+	w.last, w.lastPosition, w.lastLeft, w.lastCutOff = now, position, "", false
 }
 
 // Activation returns the active callee of a procedure.
@@ -228,7 +228,7 @@ func (m *Machine) Activation(p *registry.Procedure) Activation {
 	if w := m.failover.watches[p.ID]; w != nil {
 		return w.current
 	}
-	var o observed
+	var o activeHistory
 	o.start(m.Table, p.Callees())
 	return o.current
 }

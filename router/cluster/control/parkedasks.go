@@ -41,14 +41,14 @@ func (p *parkedAsks) add(a *pendingAsk, namesake wamp.ID) {
 	}
 	q.asks = append(q.asks, a)
 	a.parked = true
-	p.requests += 1 + len(a.followers)
+	p.requests += 1 + len(a.dependents)
 }
 
 // release marks a as no longer parked, and updates p.requests.
 func (p *parkedAsks) release(a *pendingAsk) {
 	if a.parked {
 		a.parked = false
-		p.requests -= 1 + len(a.followers)
+		p.requests -= 1 + len(a.dependents)
 	}
 }
 

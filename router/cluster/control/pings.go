@@ -19,11 +19,11 @@ import (
 const (
 	// pongValidity is how long the answer to a ping proves that a callee is alive. The ping is repeated after half of that
 	// time.
-	proofLife = 500 * time.Millisecond
+	pongValidity = 500 * time.Millisecond
 	// pingHistoryTTL is how long an unused pingHistory is kept.
-	proofMemory = 6 * time.Second
+	pingHistoryTTL = 6 * time.Second
 
-	lapseReason = "the callee let its lease run out and did not answer a ping (failover.leaseDuration)"
+	leaseExpiredReason = "the callee let its lease run out and did not answer a ping (failover.leaseDuration)"
 )
 
 // calleePing asks the receiving router to ping one of its sessions.
@@ -46,8 +46,8 @@ func (*calleePing) kind() MessageKind { return kindCalleePing }
 func (*calleeAlive) kind() MessageKind { return kindCalleeAlive }
 
 type pingState struct {
-	proofs map[wamp.ID]*proof // the sessions whose pings this router has requested
-	pings  map[wamp.ID]*ping  // the local sessions with an unanswered ping
+	histories map[wamp.ID]*pingHistory // the sessions whose pings this router has requested
+	pings     map[wamp.ID]*ping        // the local sessions with an unanswered ping
 	// named maps each instance in the cluster to its sessions, oldest first.
 	named map[registry.Instance][]wamp.ID
 	// beingRemoved is the set of local sessions whose records are only partly removed, because that takes several steps.
@@ -56,12 +56,12 @@ type pingState struct {
 
 func newPingState() pingState {
 	return pingState{
-		proofs: map[wamp.ID]*proof{}, pings: map[wamp.ID]*ping{}, named: map[registry.Instance][]wamp.ID{}, beingRemoved: map[wamp.ID]bool{},
+		histories: map[wamp.ID]*pingHistory{}, pings: map[wamp.ID]*ping{}, named: map[registry.Instance][]wamp.ID{}, beingRemoved: map[wamp.ID]bool{},
 	}
 }
 
 // pingHistory records the pings that this router has requested for one session at any router, and their answers.
-type proof struct {
+type pingHistory struct {
 	// unansweredSince is when the oldest unanswered ping was sent, or zero. sentAt is when the latest ping was sent.
 	unansweredSince, sentAt time.Time
 	answeredAt              time.Time
@@ -82,15 +82,15 @@ type ping struct {
 	dropAt time.Time
 	// keepsOut is true if any request for this ping had calleePing.KeepsOut set. evaluatedAt is when updateSuspicion last
 	// evaluated the ping, or zero.
-	keepsOut  bool
-	weighedAt time.Time
+	keepsOut    bool
+	evaluatedAt time.Time
 }
 
-func (m *Machine) proofOf(session wamp.ID) *proof {
-	found := m.failover.liveness.proofs[session]
+func (m *Machine) pingHistoryOf(session wamp.ID) *pingHistory {
+	found := m.failover.liveness.histories[session]
 	if found == nil {
-		found = &proof{waiting: map[election.Key]struct{}{}}
-		m.failover.liveness.proofs[session] = found
+		found = &pingHistory{waiting: map[election.Key]struct{}{}}
+		m.failover.liveness.histories[session] = found
 	}
 	found.usedAt = m.Now
 	return found
@@ -98,9 +98,9 @@ func (m *Machine) proofOf(session wamp.ID) *proof {
 
 // livenessOf returns whether the callee e is known to be alive or silent, and pings it if its last answer is not recent. The
 // election key is woken when the answer arrives.
-func (m *Machine) verdictOn(e *registry.Entry, key election.Key) election.Verdict {
-	p := m.proofOf(e.Session)
-	if p.unansweredSince.IsZero() && m.Now.Sub(p.answeredAt) >= proofLife/2 || m.Now.Sub(p.sentAt) >= election.PingWait {
+func (m *Machine) livenessOf(e *registry.Entry, key election.Key) election.PingResult {
+	p := m.pingHistoryOf(e.Session)
+	if p.unansweredSince.IsZero() && m.Now.Sub(p.answeredAt) >= pongValidity/2 || m.Now.Sub(p.sentAt) >= election.PingWait {
 		m.requestPing(e, p, false)
 	}
 	if !p.unansweredSince.IsZero() {
@@ -117,11 +117,11 @@ func (m *Machine) verdictOn(e *registry.Entry, key election.Key) election.Verdic
 
 // provedAlive reports whether a callee has just answered a ping.
 func (m *Machine) provedAlive(e *registry.Entry) bool {
-	p := m.failover.liveness.proofs[e.Session]
-	return p != nil && m.Now.Sub(p.answeredAt) < proofLife
+	p := m.failover.liveness.histories[e.Session]
+	return p != nil && m.Now.Sub(p.answeredAt) < pongValidity
 }
 
-func (m *Machine) requestPing(e *registry.Entry, p *proof, keepsOut bool) {
+func (m *Machine) requestPing(e *registry.Entry, p *pingHistory, keepsOut bool) {
 	p.sentAt = m.Now
 	p.keepsOut = keepsOut
 	if p.unansweredSince.IsZero() {
@@ -193,7 +193,7 @@ func (m *Machine) onPong(session wamp.ID, pinged bool) {
 	if answered == nil {
 		return
 	}
-	answered.endDoubt()
+	answered.clearSuspicion()
 	askers := answered.askers
 	answered.askers = nil
 	if pinged || answered.dropAt.IsZero() {
@@ -216,7 +216,7 @@ func (m *Machine) answerPing(to *Peer, session wamp.ID) {
 }
 
 func (m *Machine) onCalleeAlive(session wamp.ID) {
-	p := m.failover.liveness.proofs[session]
+	p := m.failover.liveness.histories[session]
 	if p == nil {
 		return
 	}
@@ -230,18 +230,18 @@ func (m *Machine) onCalleeAlive(session wamp.ID) {
 }
 
 // expirePings deletes unused ping histories, and closes the local sessions that have not answered a ping by their deadline.
-func (m *Machine) expireProofs() {
+func (m *Machine) expirePings() {
 	liveness := &m.failover.liveness
-	for session, p := range liveness.proofs {
-		if m.Now.Sub(p.usedAt) > proofMemory {
-			delete(liveness.proofs, session)
+	for session, p := range liveness.histories {
+		if m.Now.Sub(p.usedAt) > pingHistoryTTL {
+			delete(liveness.histories, session)
 		}
 	}
 	var overdue []wamp.ID
 	for session, p := range liveness.pings {
-		m.weighDoubt(session, p)
+		m.updateSuspicion(session, p)
 		// After a pause of this process, the answer may be waiting in the socket.
-		if !p.dropAt.IsZero() && !m.Now.Before(p.dropAt) && m.Now.Sub(m.failover.resumedAt) >= proofLife {
+		if !p.dropAt.IsZero() && !m.Now.Before(p.dropAt) && m.Now.Sub(m.failover.resumedAt) >= pongValidity {
 			overdue = append(overdue, session)
 		}
 	}
@@ -250,7 +250,7 @@ func (m *Machine) expireProofs() {
 		p := liveness.pings[session]
 		delete(liveness.pings, session)
 		m.setUnreachable(session, true) // other replicas report Unreachable as the cause of the failover
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.callee.Drop(lapseReason) })
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.callee.Drop(leaseExpiredReason) })
 	}
 }
 
@@ -260,7 +260,7 @@ func (m *Machine) noteInput(session wamp.ID) {
 	if p == nil {
 		return
 	}
-	p.endDoubt()
+	p.clearSuspicion()
 	delete(m.failover.liveness.pings, session)
 	for _, asker := range p.askers {
 		m.answerPing(asker, session)

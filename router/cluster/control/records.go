@@ -33,7 +33,7 @@ func parseSession(who *registry.Member, e *registry.Record) (*registry.Session, 
 // addRecord adds a record of a member's list to the table, where calls, publications and lookups
 // see it.
 func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry.CalleeHandle) {
-	m.count(e.Key.Realm, m.sizeOfRecord(who, e))
+	m.countMemory(e.Key.Realm, m.sizeOfRecord(who, e))
 	switch e.Key.Kind {
 	case registry.RegistrationRecord:
 		p := m.Table.FindOrAdd(e.Key.Procedure())
@@ -44,7 +44,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		m.maxStamp = max(m.maxStamp, e.Stamp)
 		first := len(p.Callees().Entries) == 0
 		if first {
-			m.count(e.Key.Realm, sizeOfName(&e.Key))
+			m.countMemory(e.Key.Realm, sizeOfName(&e.Key))
 			m.restoreRotation(p) // before any call can be routed to the new callee
 		}
 		entry := registry.Entry{
@@ -72,7 +72,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 	case registry.SubscriptionRecord:
 		t := m.Table.Topics.AddRecord(e)
 		if t.Add(registry.Subscriber{Stamp: e.Stamp, Session: e.Key.Session, Member: who}, who != m.Self) {
-			m.count(e.Key.Realm, sizeOfName(&e.Key))
+			m.countMemory(e.Key.Realm, sizeOfName(&e.Key))
 			m.emitTopic(SubscriptionCreated, t, e)
 		}
 		m.emitTopic(SubscriptionSubscribed, t, e)
@@ -128,7 +128,7 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 
 // removeRecord removes a record from the table. lost means that the member is gone.
 func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bool) {
-	m.count(e.Key.Realm, -m.sizeOfRecord(who, e))
+	m.countMemory(e.Key.Realm, -m.sizeOfRecord(who, e))
 	switch e.Key.Kind {
 	case registry.RegistrationRecord:
 		p, ok := m.Table.Find(e.Key.Procedure())
@@ -149,7 +149,7 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 		last := m.Table.Topics.RemoveSubscriber(t, registry.Subscriber{Stamp: e.Stamp, Session: e.Key.Session, Member: who})
 		m.emitTopic(SubscriptionUnsubscribed, t, e)
 		if last {
-			m.count(e.Key.Realm, -sizeOfName(&e.Key))
+			m.countMemory(e.Key.Realm, -sizeOfName(&e.Key))
 			m.emitTopic(SubscriptionDeleted, t, e)
 		}
 	case registry.SessionRecord:

@@ -37,7 +37,7 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 		return
 	}
 	for i, entry := range entries {
-		m.count(p.Key.Realm, -m.sizeOfRecord(who, &records[i]))
+		m.countMemory(p.Key.Realm, -m.sizeOfRecord(who, &records[i]))
 		m.noteCalleeRemoval(p, entry, &records[i])
 	}
 	last := &records[len(records)-1]
@@ -55,12 +55,12 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 // must be called before the callee list changes.
 func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry, e *registry.Record) {
 	m.hashSum -= e.Hash()
-	if pinged := m.failover.liveness.proofs[entry.Session]; pinged != nil {
+	if pinged := m.failover.liveness.histories[entry.Session]; pinged != nil {
 		pinged.unregisteredAt = m.Now
 	}
 	w := m.touch(p, e)
 	if w != nil {
-		w.forget(entry)
+		w.noteRemoval(entry)
 	}
 }
 
@@ -69,7 +69,7 @@ func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry
 func (m *Machine) finishCalleeRemoval(p *registry.Procedure, e *registry.Record) {
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	if len(p.Callees().Entries) == 0 {
-		m.count(e.Key.Realm, -sizeOfName(&e.Key))
+		m.countMemory(e.Key.Realm, -sizeOfName(&e.Key))
 		m.saveRotation(p)
 		m.emitProcedure(RegistrationDeleted, p, e)
 	}

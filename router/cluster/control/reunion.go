@@ -15,10 +15,10 @@ import (
 // meanwhile.
 
 // disconnectionTTL is how long the disconnection of a member that does not come back is remembered.
-const partingLife = 24 * time.Hour
+const disconnectionTTL = 24 * time.Hour
 
 // disconnection describes a period without a link to a member. It is kept even after the Peer is deleted.
-type parting struct {
+type disconnection struct {
 	contract.Reunion
 	replica string
 	members int  // live members when the link broke, including this one
@@ -27,63 +27,63 @@ type parting struct {
 }
 
 // noteDisconnection records that the link to p broke, unless an earlier disconnection from p has not ended yet.
-func (m *Machine) noteParting(p *Peer) {
-	if m.partings[p.ID] != nil {
+func (m *Machine) noteDisconnection(p *Peer) {
+	if m.disconnections[p.ID] != nil {
 		return
 	}
-	heard := p.upSince
+	lastContact := p.upSince
 	if confirmed := p.LastConfirmed.Load(); confirmed != 0 {
-		heard = m.Now.Add(time.Duration(confirmed - registry.MonotonicNanos(m.Now)))
+		lastContact = m.Now.Add(time.Duration(confirmed - registry.MonotonicNanos(m.Now)))
 	}
-	apart := &parting{Reunion: contract.Reunion{Heard: heard, Parted: m.Now}, replica: p.Replica, members: 1, hadList: p.ackedVersion > 0}
+	outage := &disconnection{Reunion: contract.Reunion{Heard: lastContact, Parted: m.Now}, replica: p.Replica, members: 1, hadList: p.ackedVersion > 0}
 	for _, q := range m.Peers {
 		if q.Live() {
-			apart.members++
+			outage.members++
 		}
 	}
-	if m.partings == nil {
-		m.partings = map[member.ID]*parting{}
+	if m.disconnections == nil {
+		m.disconnections = map[member.ID]*disconnection{}
 	}
-	m.partings[p.ID] = apart
+	m.disconnections[p.ID] = outage
 }
 
 // noteListRemoved records that this router has declared p gone and removed its records.
 func (m *Machine) noteListRemoved(p *Peer) {
-	if apart := m.partings[p.ID]; apart != nil {
-		apart.removed = true
+	if outage := m.disconnections[p.ID]; outage != nil {
+		outage.removed = true
 	}
 }
 
 // noteGreeting detects from have, the Greet.Have of p, whether p had declared this member gone. It also deletes the
 // disconnections of earlier runs of p's replica, which cannot come back.
 func (m *Machine) noteGreeting(p *Peer, have uint64) {
-	maps.DeleteFunc(m.partings, func(id member.ID, apart *parting) bool { return apart.replica == p.Replica && id != p.ID })
-	if apart := m.partings[p.ID]; apart != nil && apart.hadList && have == 0 {
-		apart.DeclaredGone = true
+	maps.DeleteFunc(m.disconnections, func(id member.ID, outage *disconnection) bool { return outage.replica == p.Replica && id != p.ID })
+	if outage := m.disconnections[p.ID]; outage != nil && outage.hadList && have == 0 {
+		outage.DeclaredGone = true
 	}
 }
 
 // endDisconnection is called when p acknowledges this router's record list. It ends any disconnection from p, and calls
 // OnReunion if either side had declared the other gone.
-func (m *Machine) endParting(p *Peer) {
-	apart := m.partings[p.ID]
-	if apart == nil {
+func (m *Machine) endDisconnection(p *Peer) {
+	outage := m.disconnections[p.ID]
+	if outage == nil {
 		return
 	}
-	delete(m.partings, p.ID)
-	if m.OnReunion == nil || !apart.DeclaredGone && !apart.removed {
+	delete(m.disconnections, p.ID)
+	if m.OnReunion == nil || !outage.DeclaredGone && !outage.removed {
 		return
 	}
 	side := 1
 	for _, q := range m.Peers {
-		if q.Linked && !q.upSince.After(apart.Heard) && q != p {
+		if q.Linked && !q.upSince.After(outage.Heard) && q != p {
 			side++
 		}
 	}
-	apart.Outnumbered = 2*side <= apart.members
-	m.Out.Callbacks = append(m.Out.Callbacks, func() { m.OnReunion(apart.Reunion) })
+	outage.Outnumbered = 2*side <= outage.members
+	m.Out.Callbacks = append(m.Out.Callbacks, func() { m.OnReunion(outage.Reunion) })
 }
 
-func (m *Machine) expirePartings() {
-	maps.DeleteFunc(m.partings, func(_ member.ID, apart *parting) bool { return m.Now.Sub(apart.Parted) > partingLife })
+func (m *Machine) expireDisconnections() {
+	maps.DeleteFunc(m.disconnections, func(_ member.ID, outage *disconnection) bool { return m.Now.Sub(outage.Parted) > disconnectionTTL })
 }

@@ -14,16 +14,16 @@ const RivalRetry = time.Second
 
 // rivals are the procedures that were registered with policy single on both sides of a split. The
 // owner of the slot keeps one callee (see CalleeList.Survivor) and revokes the others.
-type rivals map[wamp.ID]*rivalry
+type rivals map[wamp.ID]*registrationConflict
 
-type rivalry struct {
+type registrationConflict struct {
 	// survivor is the stamp of the callee that keeps its registration. Its router must answer a probe first, so that all
 	// earlier changes of its list have arrived. Otherwise a callee that has already left could displace another.
 	survivor uint64
 	probe    uint64
 	// confirmed is true if the surviving callee is local, or its router has answered the probe.
-	sure  bool
-	after time.Time // time of the next attempt
+	confirmed bool
+	after     time.Time // time of the next attempt
 }
 
 // noteRivals records p if it has several callees despite the policy single. All replicas do so, because any of them may
@@ -34,7 +34,7 @@ func (m *Machine) noteRivals(p *registry.Procedure) {
 			m.rivals = rivals{}
 		}
 		if m.rivals[p.ID] == nil {
-			m.rivals[p.ID] = &rivalry{}
+			m.rivals[p.ID] = &registrationConflict{}
 		}
 	}
 }
@@ -62,17 +62,17 @@ func (m *Machine) RevokeRivals() {
 	}
 }
 
-func (m *Machine) revokeRival(p *registry.Procedure, r *rivalry) {
+func (m *Machine) revokeRival(p *registry.Procedure, r *registrationConflict) {
 	v := p.Callees()
 	survivor := v.Survivor()
 	if r.survivor != survivor.Stamp {
-		*r = rivalry{survivor: survivor.Stamp, sure: survivor.Member == m.Self}
+		*r = registrationConflict{survivor: survivor.Stamp, confirmed: survivor.Member == m.Self}
 	}
 	if m.Now.Before(r.after) {
 		return
 	}
 	r.after = m.Now.Add(RivalRetry)
-	if !r.sure {
+	if !r.confirmed {
 		if q := m.Peer(survivor.Member.ID); q != nil && q.greeted {
 			m.lastProbe++
 			r.probe = m.lastProbe
@@ -101,7 +101,7 @@ func (m *Machine) onProbed(p *Peer, a *probed) {
 	}
 	for _, r := range m.rivals {
 		if r.probe == a.Probe {
-			r.sure, r.after = true, time.Time{}
+			r.confirmed, r.after = true, time.Time{}
 		}
 	}
 }

@@ -65,12 +65,12 @@ func (m *Machine) saveTurn(id procedureRef, t registry.Turn) {
 
 func (m *Machine) keepRotation(id procedureRef, r savedRotation) {
 	if _, known := m.savedRotations[id]; !known {
-		m.count(id.name.Realm, rotationSize+len(id.name.URI))
+		m.countMemory(id.name.Realm, rotationSize+len(id.name.URI))
 	}
 	m.savedRotations[id] = r
 }
 
 func (m *Machine) forgetRotation(id procedureRef) {
 	delete(m.savedRotations, id)
-	m.count(id.name.Realm, -rotationSize-len(id.name.URI))
+	m.countMemory(id.name.Realm, -rotationSize-len(id.name.URI))
 }

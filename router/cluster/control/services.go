@@ -97,7 +97,7 @@ func (m *Machine) noteIfTaken(service registry.ProcedureKey, k registry.RecordKe
 	}
 }
 
-func (m *Machine) stands(service registry.ProcedureKey, session wamp.ID) bool {
+func (m *Machine) isCandidate(service registry.ProcedureKey, session wamp.ID) bool {
 	_, e := m.candidacy(service, session)
 	return e != nil && !e.Left()
 }
@@ -111,28 +111,28 @@ func (m *Machine) registerInSingleService(r *serviceRegistration) {
 	}
 	a := m.askOf[key]
 	if a == nil {
-		m.registerBesideRival(r)
+		m.continueServiceRegistration(r)
 		return
 	}
-	m.follow(a, r.done, func() {
+	m.addDependent(a, r.done, func() {
 		refusal := a.refusal
 		if refusal != nil && refusal.URI != wamp.ErrProcedureAlreadyExists && refusal.URI != wamp.ErrInvocationPolicyMismatch {
 			m.Out.Callbacks = append(m.Out.Callbacks, func() { r.done(0, refusal) })
 			return
 		}
-		m.registerBesideRival(r)
+		m.continueServiceRegistration(r)
 	})
 }
 
 // continueServiceRegistration continues a REGISTER after the service's owner has answered. If another instance was admitted,
 // the session may still register the procedures that this instance lacks, once the instance has stopped registering. The
 // instance with more procedures then becomes active, and the other loses its registrations.
-func (m *Machine) registerBesideRival(r *serviceRegistration) {
+func (m *Machine) continueServiceRegistration(r *serviceRegistration) {
 	p, registered := m.Table.Find(r.key.Procedure())
 	taken := registered && m.occupied(p.Callees(), r.key.Session)
 	_, hasCandidates := m.Table.Find(r.service)
 	switch {
-	case m.stands(r.service, r.key.Session), !taken && m.election.HasStoppedRegistering(r.service):
+	case m.isCandidate(r.service, r.key.Session), !taken && m.election.HasStoppedRegistering(r.service):
 		m.registerProcedure(r.key, r.invoke, r.flags, r.callee, r.done)
 	case taken && hasCandidates || !m.Now.Before(r.deadline):
 		err := &registry.Error{URI: wamp.ErrProcedureAlreadyExists, Message: fmt.Sprintf(
@@ -151,7 +151,7 @@ func (m *Machine) retryDeferred() {
 	for _, r := range deferred {
 		_, hasCandidates := m.Table.Find(r.service)
 		if hasCandidates || !m.Now.Before(r.deadline) {
-			m.registerBesideRival(r)
+			m.continueServiceRegistration(r)
 		} else {
 			m.registerInSingleService(r)
 		}

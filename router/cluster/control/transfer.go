@@ -93,7 +93,7 @@ func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
 }
 
 // onWholeList replaces the local copy of p's record list. It applies at most limit records, and returns their number plus 1.
-func (m *Machine) onWholeList(p *Peer, f *WholeList, most int) int {
+func (m *Machine) onWholeList(p *Peer, f *WholeList, limit int) int {
 	if f.comparison == nil {
 		f.Compare(m.Table, p.Member)
 	}
@@ -113,11 +113,11 @@ func (m *Machine) onWholeList(p *Peer, f *WholeList, most int) int {
 		slices.SortFunc(t.stale, registry.CompareKeys)
 		p.partialCopy = true
 	}
-	removed := t.stale[:min(most, len(t.stale))]
+	removed := t.stale[:min(limit, len(t.stale))]
 	for _, k := range removed {
 		m.removeCopy(p, k, false)
 	}
-	added := f.Records[:min(most-len(removed), len(f.Records))]
+	added := f.Records[:min(limit-len(removed), len(f.Records))]
 	for _, e := range added {
 		m.addCopy(p, e)
 	}
@@ -134,8 +134,8 @@ func (f *WholeList) applied() bool { return len(f.Records)+len(f.comparison.stal
 
 // Removal removes the registrations of a member that is gone.
 type Removal struct {
-	of   *registry.Member
-	keys []registry.RecordKey
+	member *registry.Member
+	keys   []registry.RecordKey
 }
 
 // removeList removes all records of a member that is gone. If it has many registrations, they are
@@ -144,7 +144,7 @@ func (m *Machine) removeList(p *Peer) {
 	p.Version, p.Synced = 0, false
 	p.Dropped.Store(true)
 	m.noteListRemoved(p)
-	d := &Removal{of: p.Member}
+	d := &Removal{member: p.Member}
 	if m.Table.ProcedureCount.Load() <= int64(m.MaxScan) {
 		d.FindKeys(m.Table)
 		for len(d.keys) > 0 {
@@ -169,7 +169,7 @@ const maxSortedRemoval = 4096
 
 // FindKeys finds the registrations to remove. It may be called without the lock of the machine.
 func (d *Removal) FindKeys(t *registry.Table) {
-	d.keys = t.RegistrationKeys(d.of)
+	d.keys = t.RegistrationKeys(d.member)
 	if len(d.keys) <= maxSortedRemoval {
 		slices.SortFunc(d.keys, registry.CompareKeys)
 	}
@@ -178,7 +178,7 @@ func (d *Removal) FindKeys(t *registry.Table) {
 // ContinueRemoval removes a part of the registrations, and reports whether there are more. If the
 // member is back, the rest stays, since it sends its list itself.
 func (m *Machine) ContinueRemoval(d *Removal) (more bool) {
-	if d.of.Dropped.Load() {
+	if d.member.Dropped.Load() {
 		m.removeBatch(d)
 		more = len(d.keys) > 0
 	}
@@ -194,9 +194,9 @@ func (m *Machine) removeBatch(d *Removal) {
 			same++
 		}
 		if same == 1 {
-			m.removeCallee(d.of, batch[0])
+			m.removeCallee(d.member, batch[0])
 		} else {
-			m.removeCallees(d.of, batch[:same])
+			m.removeCallees(d.member, batch[:same])
 		}
 		batch = batch[same:]
 	}

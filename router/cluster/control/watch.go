@@ -16,7 +16,7 @@ type watch struct {
 	key      registry.ProcedureKey
 	// announced is the latest term of a local active callee whose meta event has been published to the local sessions.
 	announced uint64
-	observed
+	activeHistory
 }
 
 // touch schedules a check of p's active callee for the end of the step, and returns p's watch. It must be called before the
@@ -89,7 +89,7 @@ func (m *Machine) observeWatch(w *watch) bool {
 	// Most procedures have only ever had one callee. They need no watch, since their active callee follows from the callee
 	// list.
 	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(standing.Registered)
-	if plain && !v.Guarded && !m.declaresActive(w.key) || m.restsInService(w.key, v) {
+	if plain && !v.Guarded && !m.declaresActive(w.key) || m.decidedByService(w.key, v) {
 		delete(m.failover.watches, w.id)
 		m.Table.Release(w.id)
 	}
@@ -98,7 +98,7 @@ func (m *Machine) observeWatch(w *watch) bool {
 
 // decidedByService reports whether a procedure needs no watch, because its service's election decides for all of its
 // callees.
-func (m *Machine) restsInService(key registry.ProcedureKey, v *registry.CalleeList) bool {
+func (m *Machine) decidedByService(key registry.ProcedureKey, v *registry.CalleeList) bool {
 	if len(v.Entries) == 0 { // a pattern can match ever more procedures, so do not keep their watches
 		d := m.Table.Declaration(key)
 		return d != nil && d.Service != "" && !key.IsService()

@@ -91,7 +91,7 @@ func (s *Candidate) MayServe() (ok bool, why string) {
 	case s.Findings.Peers.Founder == s.Member && s.Member != "":
 		return true, ""
 	case s.Findings.Peers.Replicas == 0:
-		return s.mayServeUnguided()
+		return s.mayServeWithUnknownSize()
 	}
 	present, expected, first := s.count()
 	switch {
@@ -115,7 +115,7 @@ func (s *Candidate) MayServe() (ok bool, why string) {
 
 // mayServeWithUnknownSize implements MayServe if the expected number of replicas is not known. The replica waits until it
 // has reached all addresses of the configured names, or until a timeout.
-func (s *Candidate) mayServeUnguided() (ok bool, why string) {
+func (s *Candidate) mayServeWithUnknownSize() (ok bool, why string) {
 	wait := JoinWait
 	if 2*(1+len(s.Starting)) <= s.Findings.Names && s.Findings.Names > 1 {
 		wait = StaticWait

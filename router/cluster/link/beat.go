@@ -69,7 +69,7 @@ func (l *Link) sendBeat(via *backlog.Via, slow bool) error {
 
 // onBeat handles a received heartbeat, on the goroutine that reads the control connection. If the heartbeat echoes a newer
 // heartbeat of this side than before, onBeat calls confirmed with its send time.
-func (l *Link) onBeat(b []byte, heardUp func(sent time.Time)) error {
+func (l *Link) onBeat(b []byte, confirmed func(sent time.Time)) error {
 	x, err := parseBeat(b)
 	if err != nil {
 		return err
@@ -79,9 +79,9 @@ func (l *Link) onBeat(b []byte, heardUp func(sent time.Time)) error {
 	switch {
 	case x.echo > l.clock():
 		return errBeat
-	case x.echo > l.patience.confirmed.Load():
-		l.patience.confirmed.Store(x.echo)
-		heardUp(l.UpSince.Add(time.Duration(x.echo)))
+	case x.echo > l.slowNotice.confirmed.Load():
+		l.slowNotice.confirmed.Store(x.echo)
+		confirmed(l.UpSince.Add(time.Duration(x.echo)))
 	}
 	return nil
 }

@@ -75,10 +75,10 @@ func (d *connector) dial(ctx context.Context) (*Link, error) {
 // relayCandidates returns members that may relay, in random order to distribute the links.
 func (d *connector) relayCandidates() []Neighbor {
 	l := d.mesh
-	if l.witnesses == nil || d.failingSince.IsZero() || time.Since(d.failingSince) < relayAfter {
+	if l.possibleRelays == nil || d.failingSince.IsZero() || time.Since(d.failingSince) < relayAfter {
 		return nil
 	}
-	members := slices.DeleteFunc(l.witnesses(d.id), func(m Neighbor) bool {
+	members := slices.DeleteFunc(l.possibleRelays(d.id), func(m Neighbor) bool {
 		link := l.LinkTo(m.ID)
 		return link == nil || !link.Direct() || l.Address(m.ID) == ""
 	})
@@ -135,7 +135,7 @@ func (d *connector) connect(ctx context.Context, via *Neighbor, h paddedHello) (
 		return nil, err
 	}
 	// From here on the member itself is at the other end of the connection.
-	return introduce(ctx, s.conn, l.tls, h)
+	return clientHandshake(ctx, s.conn, l.tls, h)
 }
 
 // serve serves a link until it breaks. A relayed link is moved to direct connections when they work.

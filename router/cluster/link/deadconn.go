@@ -67,7 +67,7 @@ func (w *readWatch) exceeded(s *stream, limit time.Duration, onlyAnswers bool) b
 	}
 	state, ok := s.tcpState()
 	mayBeBusy := w.slow || onlyAnswers && state.Timeouts == 0
-	if mayBeBusy && w.overdue < limit+slowPatience {
+	if mayBeBusy && w.overdue < limit+slowGracePeriod {
 		return false
 	}
 	// The reader may be waiting for a processor, or for the rest of a TLS record.

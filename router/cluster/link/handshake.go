@@ -101,11 +101,11 @@ func dialStream(ctx context.Context, f Dialer, addr string, config *tls.Config, 
 	if err != nil {
 		return nil, err
 	}
-	return introduce(ctx, conn, config, h)
+	return clientHandshake(ctx, conn, config, h)
 }
 
 // clientHandshake performs the dialing side's handshake on a new connection, including TLS if config is not nil.
-func introduce(ctx context.Context, conn net.Conn, config *tls.Config, h paddedHello) (*stream, error) {
+func clientHandshake(ctx context.Context, conn net.Conn, config *tls.Config, h paddedHello) (*stream, error) {
 	bare := conn // conn may be reassigned to a TLS connection below
 	defer context.AfterFunc(ctx, func() { _ = bare.SetDeadline(time.Unix(1, 0)) })()
 	if config != nil {
@@ -117,7 +117,7 @@ func introduce(ctx context.Context, conn net.Conn, config *tls.Config, h paddedH
 	}
 	s := newStream(conn, limit)
 	began := time.Now()
-	if err := s.introduce(h); err != nil {
+	if err := s.exchangeHello(h); err != nil {
 		_ = conn.Close()
 		// The other side's deadline can end first, which looks like a reset here.
 		if time.Since(began) > HandshakeWait-DialWait {
@@ -128,7 +128,7 @@ func introduce(ctx context.Context, conn net.Conn, config *tls.Config, h paddedH
 	return s, nil
 }
 
-func (s *stream) introduce(h paddedHello) error {
+func (s *stream) exchangeHello(h paddedHello) error {
 	if err := s.conn.SetDeadline(time.Now().Add(HandshakeWait)); err != nil {
 		return err
 	}

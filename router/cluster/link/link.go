@@ -37,7 +37,7 @@ type Link struct {
 	lastReceived atomic.Int64  // when data last arrived, in nanoseconds since the link came up
 	peerSent     atomic.Uint64 // beat.sent of the latest heartbeat from the other side
 	peerSlow     atomic.Bool   // whether the other side's latest heartbeat had beat.slow
-	patience     patience      // whether the other side knows that this side is slow
+	slowNotice   slowNotice    // whether the other side knows that this side is slow
 	starvation   *starvation   // detects a lack of CPU here; shared by the links of a Mesh
 	paddings     *paddings     // shared by the links of a Mesh
 	largePingDue atomic.Bool   // the next heartbeat is followed by a large ping
@@ -163,7 +163,7 @@ func (l *Link) Run(user Handler) error {
 	serve(l.calls.write)
 	serve(func() error {
 		// The batch holds messages of a single read only, because the next read overwrites them.
-		var together [][]byte
+		var batch [][]byte
 		for {
 			b, err := l.control.in.next()
 			if err != nil {
@@ -172,19 +172,19 @@ func (l *Link) Run(user Handler) error {
 			moved := len(b) == 0
 			beat := isBeat(b)
 			if !beat && !moved {
-				together = append(together, b)
+				batch = append(batch, b)
 			}
 			// A heartbeat confirms what arrived before it. So the earlier messages must be handled
 			// first.
-			if len(together) > 0 && (beat || len(together) == maxBatch || !l.control.in.buffered()) {
+			if len(batch) > 0 && (beat || len(batch) == maxBatch || !l.control.in.buffered()) {
 				l.handling.Store(true)
-				if err := user.Messages(together); err != nil {
+				if err := user.Messages(batch); err != nil {
 					return err
 				}
 				l.noteReceived()
 				l.handling.Store(false)
-				clear(together)
-				together = together[:0]
+				clear(batch)
+				batch = batch[:0]
 			}
 			if moved {
 				if err := l.control.moveReader(); err != nil {

@@ -29,10 +29,10 @@ type Mesh struct {
 	tls      *tls.Config
 	logger   *slog.Logger
 	serve    func(*Link) // serves a link until it breaks
-	// witnesses returns the members that are linked to this replica and have reported a link to the
+	// possibleRelays returns the members that are linked to this replica and have reported a link to the
 	// given member. It is nil if relays are not used.
-	witnesses func(member.ID) []Neighbor
-	relays    relays
+	possibleRelays func(member.ID) []Neighbor
+	relays         relays
 	// starvation detects a lack of CPU. It is kept across links, so that a link that replaces a broken one announces the
 	// lack at once.
 	starvation starvation
@@ -53,7 +53,7 @@ type Mesh struct {
 func NewMesh(self Hello, ln net.Listener, config *tls.Config, f Dialer, logger *slog.Logger, serve func(*Link), through func(member.ID) []Neighbor) *Mesh {
 	ctx, stop := context.WithCancel(context.Background())
 	l := &Mesh{
-		self: self, listener: ln, tls: config, dialer: f, logger: logger, serve: serve, witnesses: through, ctx: ctx, stop: stop,
+		self: self, listener: ln, tls: config, dialer: f, logger: logger, serve: serve, possibleRelays: through, ctx: ctx, stop: stop,
 		unpaired: map[Hello]*stream{}, dials: map[member.ID]context.CancelFunc{}, addresses: map[member.ID]string{},
 		relays: newRelays(), active: map[*Link]struct{}{},
 	}
@@ -105,7 +105,7 @@ func (l *Mesh) Forget(id member.ID) {
 // keepLinked dials a member and serves the link, and redials with backoff until ctx ends.
 func (l *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr string) {
 	const first, most = 5 * time.Millisecond, 500 * time.Millisecond
-	pause, said := first, ""
+	pause, logged := first, ""
 	d := connector{mesh: l, id: id, replica: replica, addr: addr}
 	for ctx.Err() == nil {
 		if link := l.LinkTo(id); link != nil {
@@ -115,10 +115,10 @@ func (l *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr strin
 			case <-link.Done:
 			}
 		} else if link, err := d.dial(ctx); err == nil {
-			pause, said = first, ""
+			pause, logged = first, ""
 			d.serve(link)
-		} else if err.Error() != said && ctx.Err() == nil {
-			said = err.Error()
+		} else if err.Error() != logged && ctx.Err() == nil {
+			logged = err.Error()
 			l.logger.Warn("cannot link to router", "member", id, "address", addr, "error", err)
 		}
 		select {

@@ -21,7 +21,7 @@ const (
 	// one-off pause.
 	starvedWithin = 2 * time.Second
 	// slowGracePeriod is the additional time that a replica may be silent after announcing that it is short of CPU.
-	slowPatience = 5 * time.Second
+	slowGracePeriod = 5 * time.Second
 )
 
 // starvation detects from late ticks of the links' monitors that this replica lacks CPU, as on an overloaded node.
@@ -47,7 +47,7 @@ func (s *starvation) observe(previous, now time.Time) bool {
 
 // silenceWatch measures the other side's silence across pauses of this process. Each pause resets [Link.silence]. So a
 // replica that pauses often would otherwise keep its link to a lost router, and its votes for that router's callees.
-type absence struct {
+type silenceWatch struct {
 	// beat is the timestamp of the last heartbeat received, and checks is the number of monitor ticks since it arrived.
 	beat   uint64
 	checks int
@@ -56,17 +56,17 @@ type absence struct {
 // exceeded counts one monitor tick, and reports whether the other side has been silent for longer than timeout plus
 // slowGracePeriod. This process must have run for a part of that time, since a pause of its whole machine also stops its
 // kernel.
-func (a *absence) exceeded(l *Link, timeout time.Duration) bool {
+func (a *silenceWatch) exceeded(l *Link, timeout time.Duration) bool {
 	beat := l.peerSent.Load()
 	if beat != a.beat || l.handling.Load() {
-		*a = absence{beat: beat}
+		*a = silenceWatch{beat: beat}
 	}
 	a.checks++
 	if a.checks <= int(member.BreakAfter/CheckInterval) {
 		return false
 	}
 	state, ok := l.control.tcpState()
-	return ok && state.SinceData > slowPatience+timeout
+	return ok && state.SinceData > slowGracePeriod+timeout
 }
 
 // monitor sends heartbeats and pings. It sends true to silences when the other side falls silent, and false when it
@@ -83,7 +83,7 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 	var (
 		via            backlog.Via
 		control, calls stall
-		absent         absence
+		absent         silenceWatch
 		dead           deadConnections
 		silent         bool
 		announced      bool // beat.slow of the last heartbeat
@@ -156,7 +156,7 @@ func (l *Link) silence(now time.Time) time.Duration {
 	quiet = min(quiet, state.SinceData)
 	// On a relayed link the acknowledgements are those of the relay.
 	if l.peerSlow.Load() && l.Direct() {
-		return max(min(quiet, state.SinceAck), quiet-slowPatience)
+		return max(min(quiet, state.SinceAck), quiet-slowGracePeriod)
 	}
 	return quiet
 }

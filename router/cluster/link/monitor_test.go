@@ -42,7 +42,7 @@ func TestSlowReplicaIsToldFromALostOne(t *testing.T) {
 		patience               time.Duration
 	}{
 		"paused":                     {acknowledges: true},
-		"throttled":                  {throttled: true, acknowledges: true, patience: slowPatience},
+		"throttled":                  {throttled: true, acknowledges: true, patience: slowGracePeriod},
 		"throttled, and host lost":   {throttled: true},
 		"throttled, behind a relay":  {throttled: true, acknowledges: true, relayed: true},
 		"this side's reader is late": {acknowledges: true, receives: true, patience: never},
@@ -172,7 +172,7 @@ func TestStarvedReplicaGivesUpOnlyASilentOne(t *testing.T) {
 
 			time.Sleep(time.Until(stop))
 			deaf.Store(true)
-			time.Sleep(slowPatience)
+			time.Sleep(slowGracePeriod)
 			if starved.isClosed() {
 				t.Fatal("the link was closed early")
 			}

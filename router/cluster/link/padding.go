@@ -27,7 +27,7 @@ const (
 	// listExchangeWindow is the age of a link up to which silence suggests dropped large packets, because new links exchange
 	// large registration lists. An otherwise idle link then ends with ErrSilence, before its control connection is found
 	// dead.
-	listsWithin = 10 * time.Second
+	listExchangeWindow = 10 * time.Second
 )
 
 // paddings records the members whose handshakes are padded, to test the path for large packets. The zero value is empty.
@@ -46,7 +46,7 @@ type padding struct {
 // noteEnd turns on handshake padding for the member of l if err, which ended the link, suggests that large packets are
 // dropped.
 func (p *paddings) noteEnd(l *Link, err error) {
-	silentEarly := errors.Is(err, linkhealth.ErrSilence) && time.Since(l.UpSince) < listsWithin
+	silentEarly := errors.Is(err, linkhealth.ErrSilence) && time.Since(l.UpSince) < listExchangeWindow
 	if !silentEarly && !errors.Is(err, linkhealth.ErrDeadConnection) {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 
 // slowNotice tracks whether the other side has learned that this replica is short of CPU. Its fields are heartbeat
 // timestamps (Link.clock).
-type patience struct {
+type slowNotice struct {
 	// announced is the time from which on all heartbeats have announced that this replica is slow, or 0. It is reset before a
 	// heartbeat withdraws the announcement.
 	announced atomic.Uint64
@@ -23,10 +23,10 @@ func (l *Link) noteAnnouncement(slow bool) {
 		_, heeded = l.control.tcpState()
 	}
 	if !heeded {
-		l.patience.announced.Store(0)
+		l.slowNotice.announced.Store(0)
 		return
 	}
-	l.patience.announced.CompareAndSwap(0, l.clock())
+	l.slowNotice.announced.CompareAndSwap(0, l.clock())
 }
 
 // PatientUntil returns until when the other side keeps the link even if this process does not run, provided that the network
@@ -37,10 +37,10 @@ func (l *Link) PatientUntil() time.Time {
 		return time.Time{}
 	default:
 	}
-	confirmed := l.patience.confirmed.Load()
-	announced := l.patience.announced.Load()
+	confirmed := l.slowNotice.confirmed.Load()
+	announced := l.slowNotice.announced.Load()
 	if announced == 0 || confirmed < announced {
 		return time.Time{}
 	}
-	return l.UpSince.Add(time.Duration(confirmed) + slowPatience)
+	return l.UpSince.Add(time.Duration(confirmed) + slowGracePeriod)
 }

@@ -36,7 +36,7 @@ func TestLinkStandsWhileTheOtherSideIsPatient(t *testing.T) {
 		slow, observer := runSlowPair(t, &throttled, &deaf, func(*Link) {})
 		time.Sleep(time.Second)
 		deaf.Store(true)
-		time.Sleep(slowPatience - 2*HeartbeatInterval)
+		time.Sleep(slowGracePeriod - 2*HeartbeatInterval)
 		left := time.Until(slow.PatientUntil())
 		if left <= 0 {
 			t.Fatal("the patience has ended early")

@@ -23,12 +23,12 @@ func bindHost(host, advertise string) string {
 // and none is configured. It returns an empty string if there is a private IPv4 address, since
 // memberlist finds that itself. Otherwise it returns a global IPv6 address, preferably a private
 // one.
-func ownAddress(of []net.Addr, err error) (own string) {
+func ownAddress(addrs []net.Addr, err error) (own string) {
 	if err != nil {
 		return ""
 	}
 	private := false
-	for _, a := range of {
+	for _, a := range addrs {
 		network, err := netip.ParsePrefix(a.String())
 		if err != nil {
 			continue

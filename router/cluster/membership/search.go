@@ -29,17 +29,17 @@ const (
 	firstTries = 16
 	// incompatibleTTL is how long Findings.Foreign stays true after a connection to Peers.Join reached an incompatible
 	// replica. The finding must outlast the next attempts, which may reach other replicas.
-	foreignFor = 5 * time.Second
+	incompatibleTTL = 5 * time.Second
 )
 
 // search finds other replicas by the names in Network.Join and by the addresses in Peers.Join.
 type search struct {
 	names []string
 
-	mu        sync.Mutex
-	peers     founding.Peers
-	findings  founding.Findings
-	foreignAt time.Time // when Peers.Join last led to an incompatible replica
+	mu             sync.Mutex
+	peers          founding.Peers
+	findings       founding.Findings
+	incompatibleAt time.Time // when Peers.Join last led to an incompatible replica
 	// serving is true if this replica serves. Otherwise waiting is the reason why it does not.
 	serving bool
 	waiting string
@@ -95,7 +95,7 @@ func (s *search) Findings() founding.Findings {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state := s.findings
-	state.Foreign = state.Foreign || !s.foreignAt.IsZero() && time.Since(s.foreignAt) < foreignFor
+	state.Foreign = state.Foreign || !s.incompatibleAt.IsZero() && time.Since(s.incompatibleAt) < incompatibleTTL
 	state.Peers = s.peers
 	return state
 }
@@ -182,16 +182,16 @@ func (g *Gossip) joinNames(ctx context.Context) (found founding.Findings, lookup
 		}
 	}
 	failed := make([]error, len(addresses))
-	turn := make(chan struct{}, maxParallelJoins)
+	permits := make(chan struct{}, maxParallelJoins)
 	var all sync.WaitGroup
 	for i, addr := range addresses {
-		turn <- struct{}{}
+		permits <- struct{}{}
 		if g.hasMemberAt(addr) { // gossip has found this member meanwhile
-			<-turn
+			<-permits
 			continue
 		}
 		all.Go(func() {
-			defer func() { <-turn }()
+			defer func() { <-permits }()
 			_, failed[i] = g.list.Join([]string{addr})
 		})
 	}
@@ -232,7 +232,7 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 	s, began := g.Search, time.Now()
 	var tries sync.WaitGroup
 	defer tries.Wait()
-	turn := make(chan struct{}, firstTries)
+	permits := make(chan struct{}, firstTries)
 	for {
 		s.mu.Lock()
 		join, first := s.peers.Join, !s.findings.JoinTried
@@ -259,9 +259,9 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 		} else {
 			for _, addr := range join {
 				select {
-				case turn <- struct{}{}:
+				case permits <- struct{}{}:
 					tries.Go(func() {
-						defer func() { <-turn }()
+						defer func() { <-permits }()
 						g.tryShared(addr)
 					})
 				default: // all attempts are still waiting for an answer
@@ -305,7 +305,7 @@ func (g *Gossip) tryShared(addr string) {
 		s.findings.Contacts++
 	}
 	if foreign {
-		s.foreignAt = time.Now()
+		s.incompatibleAt = time.Now()
 	}
 }
 

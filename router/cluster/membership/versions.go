@@ -45,8 +45,8 @@ func (l gossipLog) Write(b []byte) (int, error) {
 
 // parseIncompatible reports whether message is memberlist's error for an incompatible version. If so, it returns a clearer
 // error text, and logs it once for each member.
-func (g *Gossip) parseIncompatible(said string) (text string, ok bool) {
-	found := incompatible.FindStringSubmatch(said)
+func (g *Gossip) parseIncompatible(message string) (text string, ok bool) {
+	found := incompatible.FindStringSubmatch(message)
 	if found == nil {
 		return "", false
 	}
@@ -69,10 +69,10 @@ func (g *Gossip) logIncompatible(name string, speaks member.Versions) string {
 	}
 	text := member.Incompatible(member.ID(name), speaks, g.id, g.versions)
 	g.mu.Lock()
-	said := g.refused[name]
+	logged := g.refused[name]
 	g.refused[name] = true
 	g.mu.Unlock()
-	if !said {
+	if !logged {
 		g.logger.Warn("refused a router with an incompatible version", "error", text)
 	}
 	return text

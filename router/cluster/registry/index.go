@@ -51,7 +51,7 @@ func (v *CalleeList) buildIndex() {
 
 // extend returns the index for entries, which are the indexed entries plus one new entry at the end. The new index takes
 // over the backing array. So an index is extended at most once, which makes it safe to append to its slices.
-func (index *listIndex) handOver(entries []Entry) *listIndex {
+func (index *listIndex) extend(entries []Entry) *listIndex {
 	next := &listIndex{
 		summary: index.summary, tenured: index.tenured, away: index.away, publicIDs: index.publicIDs, services: index.services,
 		members: index.members, ofSession: index.ofSession, memory: index.memory,

@@ -43,7 +43,7 @@ func (v *CalleeList) adding(add *Entry) *CalleeList {
 	}
 	index.memory[n] = *add
 	next := &CalleeList{Entries: index.memory[: n+1 : n+1]}
-	next.index.Store(index.handOver(next.Entries))
+	next.index.Store(index.extend(next.Entries))
 	return next
 }
 

@@ -31,7 +31,7 @@ func (which ejections) include(e *Entry) bool {
 // At least one callee must remain. Ejections for outlierDetection.errors are ignored once more than half of the callees are
 // ejected, because one caller's bad arguments can cause these errors at every callee. Keeping half of the callees ejected
 // would then halve the pool.
-func (d *Declaration) observedEjections(s *summary, callees int) ejections {
+func (d *Declaration) effectiveEjections(s *summary, callees int) ejections {
 	switch {
 	case d == nil || d.Outliers == nil || s.ejected == 0:
 		return noEjections

@@ -22,18 +22,18 @@ func (t *Table) PeersArePatient(now time.Time) bool {
 	if t.Quorum.Load() != 0 {
 		return false
 	}
-	patient := false
+	withinTimeout := false
 	t.Members.Range(func(_, v any) bool {
 		m := v.(*Member)
 		current := m.Link.Load()
 		if current == nil || !m.Connected.Load() {
 			return true
 		}
-		l, ok := (*current).(contract.PatientLink)
-		patient = ok && now.Before(l.PatientUntil())
-		return patient
+		l, ok := (*current).(contract.GracePeriodLink)
+		withinTimeout = ok && now.Before(l.PatientUntil())
+		return withinTimeout
 	})
-	return patient
+	return withinTimeout
 }
 
 // DealingEpoch is like [Table.ActingEpoch], for choosing round-robin callees. Unlike other decisions, that may continue

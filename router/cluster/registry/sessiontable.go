@@ -18,17 +18,17 @@ type sessionTable []uint32
 func newSessionTable(entries []Entry) sessionTable {
 	t := make(sessionTable, 1<<bits.Len(uint(2*cap(entries)-1)))
 	for i := range entries {
-		*t.vacancy(entries[i].Session) = uint32(i + 1)
+		*t.freeElement(entries[i].Session) = uint32(i + 1)
 	}
 	return t
 }
 
 // add indexes the last element of entries. Concurrent readers are allowed.
 func (t sessionTable) add(entries []Entry) {
-	atomic.StoreUint32(t.vacancy(entries[len(entries)-1].Session), uint32(len(entries)))
+	atomic.StoreUint32(t.freeElement(entries[len(entries)-1].Session), uint32(len(entries)))
 }
 
-func (t sessionTable) vacancy(session wamp.ID) *uint32 {
+func (t sessionTable) freeElement(session wamp.ID) *uint32 {
 	at := t.start(session)
 	for t[at] != 0 {
 		at = t.next(at)

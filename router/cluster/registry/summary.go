@@ -70,7 +70,7 @@ func (v *CalleeList) derive(invoke Policy, declared *Declaration) {
 	v.Flags |= s.flags
 	v.declare(declared)
 	v.DetectsOutliers = declared != nil && declared.Outliers != nil
-	v.avoidsEjected = declared.observedEjections(&s, len(v.Entries))
+	v.avoidsEjected = declared.effectiveEjections(&s, len(v.Entries))
 	v.Held = s.needsHolder && !v.Open()
 	v.Exclusive = s.holdsExclusive || s.exclusive && !v.Open()
 	v.Guarded = v.Held || s.paused

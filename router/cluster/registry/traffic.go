@@ -66,7 +66,7 @@ func (t *Table) TrafficRuleOf(traffic *Traffic, e *Entry) int {
 
 // trafficSplit holds the groups into which spec.traffic divides a callee list. Group i+1 belongs to rule i, and the last
 // group holds the callees that match no rule.
-type division struct {
+type trafficSplit struct {
 	traffic *Traffic
 	groups  []group // index 0, AllCallees, is unused
 	// drained is the number of callees in drained groups.
@@ -86,7 +86,7 @@ func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 	if d == nil || d.Traffic == nil || len(d.Traffic.Rules) == 0 || len(d.Traffic.Rules) > maxRules || !v.Open() {
 		return
 	}
-	next := &division{traffic: d.Traffic, draws: new(atomic.Uint32)}
+	next := &trafficSplit{traffic: d.Traffic, draws: new(atomic.Uint32)}
 	unchanged := before.division != nil && slices.Equal(before.division.traffic.Rules, d.Traffic.Rules)
 	if unchanged {
 		next.traffic = before.division.traffic
@@ -152,7 +152,7 @@ func (t *Table) formGroups(v *CalleeList, traffic *Traffic, unchanged bool) []*C
 }
 
 // extendGroups is a fast formGroups for the case that v has the callees of before, plus one at the end.
-func (t *Table) extendGroups(v *CalleeList, before *division) []*CalleeList {
+func (t *Table) extendGroups(v *CalleeList, before *trafficSplit) []*CalleeList {
 	added := &v.Entries[len(v.Entries)-1]
 	if added.group == AllCallees {
 		added.group = t.groupOf(before.traffic, added)
@@ -229,7 +229,7 @@ func (v *CalleeList) positionOf(s *Skip) int {
 
 // pick returns the group whose range contains position. If that group is not usable, its range is divided among the usable
 // groups by their shares. So the calls of the other groups stay where they are.
-func (d *division) pick(position int, usable func(*group) bool) int {
+func (d *trafficSplit) pick(position int, usable func(*group) bool) int {
 	own := 1
 	for ; position >= d.groups[own].width; own++ {
 		position -= d.groups[own].width

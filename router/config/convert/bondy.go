@@ -13,37 +13,37 @@ import (
 
 // bondyRealm is a realm in a Bondy configuration, merged with the settings that it inherits from its prototype realm.
 type bondyRealm struct {
-	uri       string
-	from      *value
-	prototype *value // nil if the realm has no prototype
-	methods   []string
-	groups    map[string][]string // maps a group to itself and its parent groups
-	order     []string            // group names, in the order of the file
-	inherited map[string]bool     // the groups that only the prototype defines
-	users     []*value
-	usernames map[string]bool
-	sources   map[string][]*value // log-in rules, keyed by user name or bondyAll
-	byAddress bool                // true if any source restricts client addresses
-	grants    []bondyGrant
-	open      bool // true if security_enabled is false
+	uri                string
+	config             *value
+	prototype          *value // nil if the realm has no prototype
+	methods            []string
+	groups             map[string][]string // maps a group to itself and its parent groups
+	groupOrder         []string            // group names, in the order of the file
+	inherited          map[string]bool     // the groups that only the prototype defines
+	users              []*value
+	usernames          map[string]bool
+	sources            map[string][]*value // log-in rules, keyed by user name or bondyAll
+	restrictsAddresses bool                // true if any source restricts client addresses
+	grants             []bondyGrant
+	securityDisabled   bool // true if security_enabled is false
 }
 
 func convertBondy(out *output, root *value) error {
 	all := map[string]*value{}
 	for _, from := range root.items {
 		if from.expect(kindOfRealm, "an object") != nil {
-			all[from.word("uri")] = from
+			all[from.stringField("uri")] = from
 		}
 	}
 	var left []string
 	for _, from := range root.items {
-		uri, why := from.word("uri"), ""
+		uri, why := from.stringField("uri"), ""
 		switch {
 		case uri == "com.leapsight.bondy" || uri == "bondy":
 			why = "which manages Bondy"
-		case from.yes("is_prototype"):
+		case from.isTrue("is_prototype"):
 			why = "a prototype"
-		case from.yes("is_sso_realm"):
+		case from.isTrue("is_sso_realm"):
 			why = "for single sign-on"
 		case turnedOff(all, from, "allow_connections"):
 			why = "which allows no connections"
@@ -53,7 +53,7 @@ func convertBondy(out *output, root *value) error {
 			continue
 		}
 		if out.cluster == nil {
-			if err := out.begin(uri); err != nil {
+			if err := out.initCluster(uri); err != nil {
 				return err
 			}
 		}
@@ -66,45 +66,45 @@ func convertBondy(out *output, root *value) error {
 		out.warn("spec", "Without counterpart: the realm %s.", realm)
 	}
 	out.warn("spec.listener", "The ports, certificates and origins are in bondy.conf (listeners): here there is one port, 8080.")
-	out.top.note("spec.service", "For clients outside of the Kubernetes cluster add: service: {type: LoadBalancer}")
+	out.clusterDoc.note("spec.service", "For clients outside of the Kubernetes cluster add: service: {type: LoadBalancer}")
 	return nil
 }
 
 // turnedOff reports whether a property is false in a Bondy realm or, if the realm does not set it, in the prototype realm
 // that it inherits from.
 func turnedOff(all map[string]*value, realm *value, property string) bool {
-	if realm.at(property) == nil {
-		realm = all[realm.word("prototype_uri")]
+	if realm.field(property) == nil {
+		realm = all[realm.stringField("prototype_uri")]
 	}
-	return realm.no(property)
+	return realm.isFalse(property)
 }
 
 func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
 	r := &bondyRealm{
-		uri: from.word("uri"), from: from, prototype: all[from.word("prototype_uri")], open: turnedOff(all, from, "security_enabled"),
+		uri: from.stringField("uri"), config: from, prototype: all[from.stringField("prototype_uri")], securityDisabled: turnedOff(all, from, "security_enabled"),
 		groups: map[string][]string{}, inherited: map[string]bool{},
 		users: from.objects("users"), usernames: map[string]bool{}, sources: map[string][]*value{},
 	}
 	for _, user := range r.users {
-		r.usernames[folded(user.word("username"))] = true
+		r.usernames[folded(user.stringField("username"))] = true
 	}
 	// One level of inheritance is enough: a prototype has no prototype of its own, and no users.
 	for _, part := range []*value{from, r.prototype} {
-		if r.methods == nil && part.at("authmethods") != nil {
-			r.methods = append([]string{}, part.words("authmethods")...)
+		if r.methods == nil && part.field("authmethods") != nil {
+			r.methods = append([]string{}, part.stringList("authmethods")...)
 		}
 		for _, group := range part.objects("groups") {
-			if name := folded(group.word("name")); r.groups[name] == nil && name != bondyAll && name != bondyAnonymous {
+			if name := folded(group.stringField("name")); r.groups[name] == nil && name != bondyAll && name != bondyAnonymous {
 				r.groups[name] = append([]string{name}, groupsOf(group)...)
 				r.inherited[name] = part != from
-				r.order = append(r.order, name)
+				r.groupOrder = append(r.groupOrder, name)
 			}
 		}
 		for _, source := range part.objects("sources") {
 			for _, user := range foldedNames(source, "usernames") {
 				if part == from || user == bondyAll {
 					r.sources[user] = append(r.sources[user], source)
-					r.byAddress = r.byAddress || limitsAddresses(source)
+					r.restrictsAddresses = r.restrictsAddresses || limitsAddresses(source)
 				}
 			}
 		}
@@ -136,13 +136,13 @@ func (b *bondyRealm) allowed(user, method string) bool {
 	if !slices.Contains(b.methods, method) && (b.methods != nil || !slices.Contains(defaultMethods, method)) {
 		return false
 	}
-	return b.open || slices.ContainsFunc(slices.Concat(b.sources[user], b.sources[bondyAll]), func(source *value) bool {
-		return source.word("authmethod") == method && (user != bondyAnonymous || !limitsAddresses(source))
+	return b.securityDisabled || slices.ContainsFunc(slices.Concat(b.sources[user], b.sources[bondyAll]), func(source *value) bool {
+		return source.stringField("authmethod") == method && (user != bondyAnonymous || !limitsAddresses(source))
 	})
 }
 
 func limitsAddresses(source *value) bool {
-	return !slices.Contains([]string{"", "0.0.0.0/0", "::/0"}, source.word("cidr"))
+	return !slices.Contains([]string{"", "0.0.0.0/0", "::/0"}, source.stringField("cidr"))
 }
 
 func (b *bondyRealm) convert(out *output, all map[string]*value) {
@@ -166,11 +166,11 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 	} else if b.methods == nil || slices.Contains(b.methods, bondyAnonymous) {
 		r.warn("spec.anonymous", "No source admits anonymous clients from all addresses, so none can join: decide on spec.anonymous.")
 	}
-	for _, group := range b.order {
+	for _, group := range b.groupOrder {
 		role(group, []string{group})
 	}
 	for _, user := range b.users {
-		b.user(out, r, user, all, role)
+		b.addUser(out, r, user, all, role)
 	}
 	for _, method := range b.methods {
 		switch method {
@@ -184,11 +184,11 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 			r.warn("spec.principals", "Without counterpart: the method trust. Each principal needs a password or key.")
 		}
 	}
-	if b.byAddress {
+	if b.restrictsAddresses {
 		r.note("spec.principals", "Without counterpart: cidr of sources. Use networkPolicy of the WampCluster.")
 		out.restrictPort("Sources restricted log-ins by cidr, which is possible only for the whole port.")
 	}
-	if names := b.from.unread("description", "meta", "comment", "password_opts", "sso_realm_uri"); len(names) > 0 {
+	if names := b.config.unread("description", "meta", "comment", "password_opts", "sso_realm_uri"); len(names) > 0 {
 		r.note("spec.tokens", "Without counterpart: %s.", strings.Join(names, ", "))
 	}
 	r.Default()
@@ -199,13 +199,13 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 }
 
 // addUser adds a principal for a Bondy user, and one for each of the user's aliases.
-func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*value, role func(string, []string) string) {
-	name := folded(from.word("username"))
-	password, keys := from.word("password"), publicKeys(from)
+func (b *bondyRealm) addUser(out *output, r *realm, from *value, all map[string]*value, role func(string, []string) string) {
+	name := folded(from.stringField("username"))
+	password, keys := from.stringField("password"), publicKeys(from)
 	if password == "" && len(keys) == 0 {
-		for _, other := range all[from.word("sso_realm_uri")].objects("users") {
-			if folded(other.word("username")) == name && !other.no("enabled") {
-				password, keys = other.word("password"), publicKeys(other)
+		for _, other := range all[from.stringField("sso_realm_uri")].objects("users") {
+			if folded(other.stringField("username")) == name && !other.isFalse("enabled") {
+				password, keys = other.stringField("password"), publicKeys(other)
 			}
 		}
 	}
@@ -228,7 +228,7 @@ func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*va
 		r.note("spec.principals", "%q is left out: no authid has white space or more than 255 characters.", name)
 		out.hint("the user %q is left out: write the name without white space", name)
 		return
-	case from.no("enabled"):
+	case from.isFalse("enabled"):
 		r.note("spec.principals", "%s is left out: the user is disabled.", name)
 		return
 	case password == "" && len(keys) == 0:
@@ -250,7 +250,7 @@ func (b *bondyRealm) user(out *output, r *realm, from *value, all map[string]*va
 			continue
 		}
 		if ticket {
-			p.Ticket = &v1alpha1.TicketCredential{SecretRef: out.secrets.keep(name, "password", password)}
+			p.Ticket = &v1alpha1.TicketCredential{SecretRef: out.secrets.add(name, "password", password)}
 			out.hint("clients that log in by password have to offer the method ticket")
 		}
 		if cra && salted == nil {
@@ -274,7 +274,7 @@ func saltedCredential(r *realm, user, password string) *v1alpha1.CRACredential {
 		r.warn("spec.principals", "%s cannot log in with wampcra: %v.", user, err)
 		return nil
 	}
-	return &v1alpha1.CRACredential{SecretRef: r.out.secrets.keep(user, "wampcra", key), Salted: &salt}
+	return &v1alpha1.CRACredential{SecretRef: r.out.secrets.add(user, "wampcra", key), Salted: &salt}
 }
 
 func warnOfTrimmedPassword(r *realm, user, password string) {

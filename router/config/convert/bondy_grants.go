@@ -31,17 +31,17 @@ var disruptingProcedures = []string{
 // addRole adds a role to r with the union of the permissions of the given Bondy groups.
 func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 	var all []grant
-	if b.open {
-		r.note(r.nextRole(), "security_enabled: false")
-		all = []grant{{match: v1alpha1.PatternPrefix, actions: everything()[0].Allow}}
+	if b.securityDisabled {
+		r.note(r.nextRolePath(), "security_enabled: false")
+		all = []grant{{match: v1alpha1.PatternPrefix, actions: fullPermissions()[0].Allow}}
 	}
 	for _, g := range b.grants {
-		if !b.open && slices.ContainsFunc(g.to, func(to string) bool { return to == bondyAll || slices.Contains(groups, to) }) {
-			all = append(all, b.resources(r, g.from)...)
+		if !b.securityDisabled && slices.ContainsFunc(g.grantees, func(to string) bool { return to == bondyAll || slices.Contains(groups, to) }) {
+			all = append(all, b.resources(r, g.config)...)
 		}
 	}
-	sums := addedUp(atComponents(r, all))
-	warnOfNarrowedWildcards(r, r.roles.of(name), sums)
+	sums := mergeGrants(alignPrefixes(r, all))
+	warnOfNarrowedWildcards(r, r.roles.nameFor(name), sums)
 	role := v1alpha1.Role{}
 	for _, g := range sums {
 		p := v1alpha1.Permission{URI: g.uri, Match: g.match, Allow: g.actions}
@@ -62,7 +62,7 @@ func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 	}
 	if len(role.Permissions) > maxPermissions {
 		kept := maxPermissions - denials
-		r.warn("spec.roles", "The role %s lacks its permissions from %q on, since it can have at most %d: combine its grants.", r.roles.of(name), role.Permissions[kept].URI, maxPermissions)
+		r.warn("spec.roles", "The role %s lacks its permissions from %q on, since it can have at most %d: combine its grants.", r.roles.nameFor(name), role.Permissions[kept].URI, maxPermissions)
 		role.Permissions = slices.Delete(role.Permissions, kept, len(role.Permissions)-denials)
 	}
 	r.addRole(name, role)
@@ -71,7 +71,7 @@ func (b *bondyRealm) addRole(r *realm, name string, groups []string) {
 // resources converts a grant in the Bondy configuration to one grant for each of its URI patterns.
 func (b *bondyRealm) resources(r *realm, from *value) (all []grant) {
 	var actions []v1alpha1.Action
-	for _, permission := range from.words("permissions") {
+	for _, permission := range from.stringList("permissions") {
 		switch action, _ := strings.CutPrefix(permission, "wamp."); action {
 		case "call", "register", "publish", "subscribe":
 			actions = append(actions, v1alpha1.Action(action))
@@ -84,18 +84,18 @@ func (b *bondyRealm) resources(r *realm, from *value) (all []grant) {
 		return nil
 	}
 	resources := []*value{from}
-	if list := from.at("resources"); list != nil && list.kind == yaml.SequenceNode {
+	if list := from.field("resources"); list != nil && list.kind == yaml.SequenceNode {
 		resources = from.objects("resources")
 	} else if list != nil && list.text == "any" {
 		return []grant{{match: v1alpha1.PatternPrefix, actions: actions}}
 	}
 	for _, resource := range resources {
-		if resource.at("uri") == nil { // a missing URI would become a match for all URIs
+		if resource.field("uri") == nil { // a missing URI would become a match for all URIs
 			r.warn("spec.roles", "The grant in line %d is left out: it has no uri.", resource.line)
 			continue
 		}
 		g := grant{actions: actions}
-		g.uri, g.match = bondyPattern(resource.word("uri"), resource.match())
+		g.uri, g.match = bondyPattern(resource.stringField("uri"), resource.match())
 		if g.uri == "any" {
 			r.warn("spec.roles", `The grant for "any" does not cover all URIs, as it did in some releases of Bondy: write the prefix "" if you need that.`)
 		}

@@ -23,7 +23,7 @@ func folded(name string) string { return cases.Fold().String(name) }
 
 // foldedNames returns the case-folded user or group names listed in a field.
 func foldedNames(from *value, field string) (names []string) {
-	for _, name := range from.words(field) {
+	for _, name := range from.stringList(field) {
 		names = append(names, folded(name))
 	}
 	return names
@@ -37,30 +37,30 @@ func groupsOf(member *value) []string {
 
 // bondyGrant is a grant in the Bondy configuration, with the groups and users that it applies to in one realm.
 type bondyGrant struct {
-	from *value
+	config *value
 	// grantees lists group names, and user names prefixed with userPrefix.
-	to []string
+	grantees []string
 }
 
 // addGrants collects the grants of the realm and of its prototype realm. A group gets grants only from whichever of the two
 // defines the group. The group bondyAll gets them from both.
 func (b *bondyRealm) addGrants(r *realm) {
-	for _, from := range b.from.objects("grants") {
-		g := bondyGrant{from: from}
+	for _, from := range b.config.objects("grants") {
+		g := bondyGrant{config: from}
 		for _, name := range foldedNames(from, "roles") {
 			if to := b.grantee(name); b.inherited[to] {
 				r.warn("spec.roles", "The realm's grants to %s are left out: Bondy ignores them, since only the prototype defines that group.", to)
 			} else {
-				g.to = append(g.to, to)
+				g.grantees = append(g.grantees, to)
 			}
 		}
 		b.grants = append(b.grants, g)
 	}
 	for _, from := range b.prototype.objects("grants") {
-		g := bondyGrant{from: from}
+		g := bondyGrant{config: from}
 		for _, name := range foldedNames(from, "roles") {
 			if to := strings.TrimPrefix(name, groupPrefix); to == bondyAll || b.inherited[to] {
-				g.to = append(g.to, to)
+				g.grantees = append(g.grantees, to)
 			}
 		}
 		b.grants = append(b.grants, g)
@@ -78,12 +78,12 @@ func (b *bondyRealm) grantee(name string) string {
 
 // grantsTo reports whether any grant names the user directly, rather than through a group.
 func (b *bondyRealm) grantsTo(user string) bool {
-	return slices.ContainsFunc(b.grants, func(g bondyGrant) bool { return slices.Contains(g.to, userPrefix+user) })
+	return slices.ContainsFunc(b.grants, func(g bondyGrant) bool { return slices.Contains(g.grantees, userPrefix+user) })
 }
 
 // loginNames returns a user's name and aliases, each both case-folded, as Bondy stores it, and as spelled in the file.
 func loginNames(r *realm, user *value) (names []string) {
-	for _, name := range append([]string{user.word("username")}, user.words("aliases")...) {
+	for _, name := range append([]string{user.stringField("username")}, user.stringList("aliases")...) {
 		stored := folded(name)
 		names = append(names, stored)
 		if name != stored {

@@ -32,7 +32,7 @@ func bondyPattern(uri, match string) (string, v1alpha1.PatternMatch) {
 // alignPrefixes replaces each prefix such as "a.b" with the prefix "a.b." and, at the end of the list, the exact URI "a.b".
 // Some Bondy releases match prefixes by whole components and others as text. The file names no release, so the narrower
 // meaning is used.
-func atComponents(r *realm, all []grant) []grant {
+func alignPrefixes(r *realm, all []grant) []grant {
 	var patterns, ends []grant
 	for _, g := range all {
 		if g.match == v1alpha1.PatternPrefix && g.uri != "" && !strings.HasSuffix(g.uri, ".") {
@@ -47,7 +47,7 @@ func atComponents(r *realm, all []grant) []grant {
 
 // mergeGrants returns one grant for each pattern, with the union of the actions allowed on it. It appends grants for the
 // overlaps of wildcards. Their number can grow exponentially, so it stops adding them beyond maxPermissions.
-func addedUp(all []grant) []grant {
+func mergeGrants(all []grant) []grant {
 	var sums []grant
 	add := func(uri string, match v1alpha1.PatternMatch) {
 		if slices.ContainsFunc(sums, func(other grant) bool { return other.uri == uri && other.match == match }) {
@@ -59,7 +59,7 @@ func addedUp(all []grant) []grant {
 				sum.actions = append(sum.actions, g.actions...)
 			}
 		}
-		sum.actions = inOrder(sum.actions)
+		sum.actions = sortActions(sum.actions)
 		sums = append(sums, sum)
 	}
 	for _, g := range all {

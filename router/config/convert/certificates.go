@@ -19,7 +19,7 @@ const (
 )
 
 // fingerprintsBySHA1 maps the SHA-1 fingerprint of each certificate in a directory to its SHA-256 fingerprint, both in hex.
-func certificates(folder string) map[string]string {
+func fingerprintsBySHA1(folder string) map[string]string {
 	sums := map[string]string{}
 	if folder == "" {
 		return sums
@@ -47,36 +47,36 @@ func certificates(folder string) map[string]string {
 
 // enableTLS enables TLS on the WampCluster's listener, and adds a YAML comment with the command that creates the
 // certificate's Secret.
-func (o *output) certificate(certificate, key string, chain []string) {
+func (o *output) enableTLS(certificate, key string, chain []string) {
 	o.cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: o.cluster.Name + "-tls"}
-	file := quoted(certificate)
+	file := shellQuote(certificate)
 	// Use process substitution: writing the chain to a file could overwrite one of the user's files.
 	if len(chain) > 0 {
-		file = fmt.Sprintf("<(cat %s %s)", file, quoted(chain...))
+		file = fmt.Sprintf("<(cat %s %s)", file, shellQuote(chain...))
 	}
-	command := fmt.Sprintf("kubectl create secret tls %s --cert %s --key %s", o.cluster.Spec.Listener.TLS.SecretName, file, quoted(key))
-	o.top.note("spec.listener.tls", "%s", "Create the Secret from your files:")
-	o.top.notes = append(o.top.notes, note{"spec.listener.tls", "  " + command})
+	command := fmt.Sprintf("kubectl create secret tls %s --cert %s --key %s", o.cluster.Spec.Listener.TLS.SecretName, file, shellQuote(key))
+	o.clusterDoc.note("spec.listener.tls", "%s", "Create the Secret from your files:")
+	o.clusterDoc.notes = append(o.clusterDoc.notes, note{"spec.listener.tls", "  " + command})
 	o.hint("create the Secret of the certificate: see spec.listener.tls")
 }
 
 // setClientCA sets the listener's client CA to a ConfigMap, and adds a YAML comment with the command that creates it from
 // files.
-func (o *output) authorities(files []string) {
+func (o *output) setClientCA(files []string) {
 	name := o.cluster.Name + "-client-ca"
 	o.cluster.Spec.Listener.TLS.ClientCA = &v1alpha1.ClientCA{ConfigMapName: name}
-	from := "--from-file ca.crt=" + quoted(files...)
+	from := "--from-file ca.crt=" + shellQuote(files...)
 	if len(files) > 1 {
-		from = fmt.Sprintf(`--from-literal ca.crt="$(cat %s)"`, quoted(files...))
+		from = fmt.Sprintf(`--from-literal ca.crt="$(cat %s)"`, shellQuote(files...))
 	}
-	o.top.notes = append(o.top.notes, note{"spec.listener.tls", fmt.Sprintf("  kubectl create configmap %s %s", name, from)})
+	o.clusterDoc.notes = append(o.clusterDoc.notes, note{"spec.listener.tls", fmt.Sprintf("  kubectl create configmap %s %s", name, from)})
 }
 
 // shellQuote joins words for a shell command, and quotes them where necessary.
-func quoted(words ...string) string {
+func shellQuote(words ...string) string {
 	out := make([]string, len(words))
 	for i, word := range words {
-		out[i] = sentence("%s", word)
+		out[i] = safeSprintf("%s", word)
 		if word == "" || strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./-") != "" {
 			out[i] = "'" + strings.ReplaceAll(out[i], "'", `'\''`) + "'"
 		}

@@ -51,9 +51,9 @@ func Convert(in Input) (*Result, error) {
 	if in.LookupEnv == nil {
 		in.LookupEnv = func(string) (string, bool) { return "", false }
 	}
-	out := &output{in: in, objects: objectNames(), secrets: vault{keys: secretKeys(), values: map[string]string{}}}
+	out := &output{in: in, objectNames: objectNames(), secrets: secretData{keys: secretKeys(), values: map[string]string{}}}
 	err = convert(out, root)
-	if wrong := root.failed(); wrong != nil {
+	if wrong := root.err(); wrong != nil {
 		return nil, wrong
 	}
 	if err != nil {
@@ -87,7 +87,7 @@ func recognize(root *value) (router string, convert func(*output, *value) error)
 		return "nexus", convertNexus
 	case root.fields["uri"] != nil: // a single Bondy realm instead of a list
 		return "Bondy", func(out *output, root *value) error {
-			return convertBondy(out, &value{kind: yaml.SequenceNode, items: []*value{root}, wrong: root.wrong})
+			return convertBondy(out, &value{kind: yaml.SequenceNode, items: []*value{root}, errs: root.errs})
 		}
 	}
 	return "", nil
@@ -95,30 +95,30 @@ func recognize(root *value) (router string, convert func(*output, *value) error)
 
 // output accumulates the resources and hints that a conversion generates.
 type output struct {
-	in         Input
-	cluster    *v1alpha1.WampCluster
-	top        *document // the WampCluster with its YAML comments
-	realms     []*realm
-	procedures []*v1alpha1.WampProcedure
-	objects    *names
-	secrets    vault
+	in          Input
+	cluster     *v1alpha1.WampCluster
+	clusterDoc  *document // the WampCluster with its YAML comments
+	realms      []*realm
+	procedures  []*v1alpha1.WampProcedure
+	objectNames *nameAllocator
+	secrets     secretData
 	// missingSecrets holds a YAML comment for each value that the user must add to the Secret, because its environment
 	// variable is unset.
-	unset []string
-	hints []string
+	missingSecrets []string
+	hints          []string
 }
 
 // realm is a WampRealm under construction, with its YAML comments.
 type realm struct {
 	document
 	*v1alpha1.WampRealm
-	out    *output
-	source string // the realm's name in the input file
-	roles  *names
+	out        *output
+	sourceName string // the realm's name in the input file
+	roles      *nameAllocator
 }
 
 func (o *output) hint(format string, args ...any) {
-	if text := sentence(format, args...); !slices.Contains(o.hints, text) {
+	if text := safeSprintf(format, args...); !slices.Contains(o.hints, text) {
 		o.hints = append(o.hints, text)
 	}
 }
@@ -126,20 +126,20 @@ func (o *output) hint(format string, args ...any) {
 // warn adds a message both as a YAML comment on the WampCluster and to Result.Hints. It is for differences that lock clients
 // out or need the user's decision.
 func (o *output) warn(path, format string, args ...any) {
-	o.top.note(path, format, args...)
+	o.clusterDoc.note(path, format, args...)
 	o.hint(format, args...)
 }
 
 // warn adds a message both as a YAML comment on the WampRealm and to Result.Hints.
 func (r *realm) warn(path, format string, args ...any) {
 	r.note(path, format, args...)
-	r.out.hint("realm %s: %s", r.Spec.Realm, sentence(format, args...))
+	r.out.hint("realm %s: %s", r.Spec.Realm, safeSprintf(format, args...))
 }
 
 var validClusterName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$`)
 
 // initCluster creates the WampCluster. Unless Input.Cluster is set, its name is derived from realm.
-func (o *output) begin(realm string) error {
+func (o *output) initCluster(realm string) error {
 	name := o.in.Cluster
 	if name == "" {
 		name = clusterName(realm)
@@ -150,7 +150,7 @@ func (o *output) begin(realm string) error {
 		ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec:       v1alpha1.WampClusterSpec{Replicas: &replicas},
 	}
-	o.top = &document{object: o.cluster}
+	o.clusterDoc = &document{object: o.cluster}
 	o.secrets.name = name + "-people"
 	if !validClusterName.MatchString(name) {
 		return errors.New("write a name for the cluster of at most 40 lower-case letters, digits and '-', with a letter first")
@@ -161,7 +161,7 @@ func (o *output) begin(realm string) error {
 // realm returns the WampRealm for the realm that the input file calls source, and creates it on first use.
 func (o *output) realm(source string) *realm {
 	for _, r := range o.realms {
-		if r.source == source {
+		if r.sourceName == source {
 			return r
 		}
 	}
@@ -169,9 +169,9 @@ func (o *output) realm(source string) *realm {
 	if !validURI(source) || strings.HasPrefix(source+".", "wamp.") {
 		uri = realmURI(source)
 	}
-	r := &realm{out: o, source: source, roles: roleNames(), WampRealm: &v1alpha1.WampRealm{
+	r := &realm{out: o, sourceName: source, roles: roleNames(), WampRealm: &v1alpha1.WampRealm{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampRealm},
-		ObjectMeta: metav1.ObjectMeta{Name: o.objects.of(source)},
+		ObjectMeta: metav1.ObjectMeta{Name: o.objectNames.nameFor(source)},
 		Spec:       v1alpha1.WampRealmSpec{ClusterRef: v1alpha1.ClusterReference{Name: o.cluster.Name}, Realm: uri},
 	}}
 	r.object = r.WampRealm
@@ -185,7 +185,7 @@ func (o *output) realm(source string) *realm {
 
 // role returns the converted role that the input file calls source, or nil.
 func (r *realm) role(source string) *v1alpha1.Role {
-	name, ok := r.roles.given[source]
+	name, ok := r.roles.assigned[source]
 	if !ok {
 		return nil
 	}
@@ -198,14 +198,14 @@ func (r *realm) role(source string) *v1alpha1.Role {
 }
 
 // nextRolePath returns the field path that the next added role will have, such as spec.roles[2].
-func (r *realm) nextRole() string {
+func (r *realm) nextRolePath() string {
 	return fmt.Sprintf("spec.roles[%d]", len(r.Spec.Roles))
 }
 
 func (r *realm) addRole(source string, role v1alpha1.Role) {
-	role.Name = r.roles.of(source)
+	role.Name = r.roles.nameFor(source)
 	if role.Name != source {
-		r.note(r.nextRole()+".name", "was %q", source)
+		r.note(r.nextRolePath()+".name", "was %q", source)
 		r.out.hint("the role %q is called %s here: change it in authenticators and in clients that name it", source, role.Name)
 	}
 	r.Spec.Roles = append(r.Spec.Roles, role)
@@ -214,7 +214,7 @@ func (r *realm) addRole(source string, role v1alpha1.Role) {
 // principal returns the principal with the authid name, and its field path. It adds the principal if necessary. It returns
 // nil if the principal already exists with a different role.
 func (r *realm) principal(name, role string) (p *v1alpha1.Principal, path string) {
-	role = r.roles.of(role)
+	role = r.roles.nameFor(role)
 	for i := range r.Spec.Principals {
 		if p := &r.Spec.Principals[i]; p.AuthID == name {
 			if p.Role != role {
@@ -230,7 +230,7 @@ func (r *realm) principal(name, role string) (p *v1alpha1.Principal, path string
 
 // addServicePrincipal adds a principal with a random ticket, for a component that ran inside the old router and must now
 // connect as a client. It returns the principal's authid.
-func (o *output) newcomer(r *realm, name, role, why string) string {
+func (o *output) addServicePrincipal(r *realm, name, role, why string) string {
 	name = strings.Map(func(c rune) rune {
 		if validAuthID(string(c)) {
 			return c
@@ -248,13 +248,13 @@ func (o *output) newcomer(r *realm, name, role, why string) string {
 		name = fmt.Sprintf("%s-%d", first, n)
 	}
 	p, path := r.principal(name, role)
-	p.Ticket = &v1alpha1.TicketCredential{SecretRef: o.secrets.keep(name, "ticket", rand.Text())}
+	p.Ticket = &v1alpha1.TicketCredential{SecretRef: o.secrets.add(name, "ticket", rand.Text())}
 	r.note(path, "%s", why)
 	return name
 }
 
 // omitDefaults clears each "match: exact", which is the default, to shorten the generated YAML.
-func (r *realm) shorten() {
+func (r *realm) omitDefaults() {
 	for i := range r.Spec.Roles {
 		for j := range r.Spec.Roles[i].Permissions {
 			if p := &r.Spec.Roles[i].Permissions[j]; p.Match == v1alpha1.PatternExact {
@@ -282,19 +282,19 @@ func (o *output) yaml(router string) ([]byte, error) {
 # Calls fail while their service reconnects, as it does in each rolling update. To have them
 # wait instead, declare their procedures with a hold. See docs/procedures.md.
 `, router, file)
-	documents := []*document{o.top}
+	documents := []*document{o.clusterDoc}
 	for _, r := range o.realms {
-		r.shorten()
+		r.omitDefaults()
 		documents = append(documents, &r.document)
 	}
 	for _, p := range o.procedures {
 		documents = append(documents, &document{object: p})
 	}
-	if len(o.secrets.values) > 0 || len(o.unset) > 0 {
+	if len(o.secrets.values) > 0 || len(o.missingSecrets) > 0 {
 		secret := &document{object: map[string]any{
 			"apiVersion": "v1", "kind": "Secret", "metadata": map[string]string{"name": o.secrets.name}, "stringData": o.secrets.values,
 		}}
-		for _, text := range o.unset {
+		for _, text := range o.missingSecrets {
 			secret.note("stringData", "%s", text)
 		}
 		documents = append(documents, secret)

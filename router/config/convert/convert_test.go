@@ -264,11 +264,11 @@ func TestNames(t *testing.T) {
 		"com.shop", "com.Shop", "com.shop_", "com._shop", "com-shop", "com.shop.", "com..shop", "店", "棚", "", "-", "a.-b", "a-.b",
 		strings.Repeat("x", 255), strings.Repeat("x", 254) + "y", "Größe",
 	} {
-		name := n.of(uri)
+		name := n.nameFor(uri)
 		if other, ok := taken[name]; ok || !valid.MatchString(name) || len(name) > 253 {
 			t.Errorf("%q is called %q, like %q", uri, name, other)
 		}
-		if taken[name] = uri; n.of(uri) != name {
+		if taken[name] = uri; n.nameFor(uri) != name {
 			t.Errorf("%q has two names", uri)
 		}
 	}

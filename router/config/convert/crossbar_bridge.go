@@ -14,7 +14,7 @@ const maxSignatures = 4
 
 // bridge is a path of Crossbar.io's HTTP bridge, which turns HTTP requests into calls or publications.
 type bridge struct {
-	way                            entrance
+	point                          accessPoint
 	path, realm, role, key, secret string
 	action                         v1alpha1.Action
 	scheme                         v1alpha1.SignatureScheme
@@ -23,18 +23,18 @@ type bridge struct {
 }
 
 // recordBridge records a path of the HTTP bridge. It is converted later, when the listener and the anonymous role are known.
-func (c *crossbar) newBridge(way entrance, path, kind string, service *value) {
+func (c *crossbar) recordBridge(point accessPoint, path, kind string, service *value) {
 	options := service.object("options")
 	b := bridge{
-		way: way, path: path, realm: service.word("realm"), role: service.word("role"), key: options.word("key"), secret: options.word("secret"),
+		point: point, path: path, realm: service.stringField("realm"), role: service.stringField("role"), key: options.stringField("key"), secret: options.stringField("secret"),
 		action: v1alpha1.ActionPublish, scheme: v1alpha1.SchemeCrossbar,
-		requiresIP: options.at("require_ip") != nil, requiresTLS: options.yes("require_tls"),
+		requiresIP: options.field("require_ip") != nil, requiresTLS: options.isTrue("require_tls"),
 	}
 	switch kind {
 	case "caller":
 		b.action = v1alpha1.ActionCall
 	case "webhook":
-		b.scheme, b.topic, b.secret = v1alpha1.SchemeGitHub, options.word("topic"), options.word("github_secret")
+		b.scheme, b.topic, b.secret = v1alpha1.SchemeGitHub, options.stringField("topic"), options.stringField("github_secret")
 		b.key = strings.Trim(strings.ReplaceAll(path, "/", "-")+"-webhook", "-")
 	}
 	if names := options.unread("debug"); len(names) > 0 {
@@ -58,9 +58,9 @@ func (b *bridge) address(r *realm) string {
 
 // convertBridge converts a path of Crossbar.io's HTTP bridge by enabling spec.http, which applies to the whole realm. It
 // warns of the new URL and of changes in authentication.
-func (c *crossbar) open(b bridge) {
-	r := b.way.realm(b.realm)
-	if !b.way.admits(r, b.role) {
+func (c *crossbar) convertBridge(b bridge) {
+	r := b.point.realm(b.realm)
+	if !b.point.admits(r, b.role) {
 		c.warn("spec.listener", "The path %s is left out: its worker has no realm %q with the role %q.", b.path, b.realm, b.role)
 		return
 	}
@@ -68,8 +68,8 @@ func (c *crossbar) open(b bridge) {
 	r.warn("spec.http", "The path %s is %s here.", b.path, b.address(r))
 	switch {
 	case b.secret != "":
-		c.signature(r, b)
-	case r.Spec.Anonymous != nil && r.Spec.Anonymous.Role != r.roles.of(b.role):
+		c.addSignature(r, b)
+	case r.Spec.Anonymous != nil && r.Spec.Anonymous.Role != r.roles.nameFor(b.role):
 		r.warn("spec.http", "Requests to %s had the role %s without credentials. Here they get the role %s of spec.anonymous, unless they send a ticket: curl -u AUTHID:TICKET",
 			b.path, b.role, r.Spec.Anonymous.Role)
 	case r.Spec.Anonymous == nil:
@@ -79,7 +79,7 @@ func (c *crossbar) open(b bridge) {
 
 // addSignature converts the secret for signed requests to a bridge path. The resulting credential is limited to that path's
 // action and topic.
-func (c *crossbar) signature(r *realm, b bridge) {
+func (c *crossbar) addSignature(r *realm, b bridge) {
 	if !validAuthID(b.key) || b.scheme == v1alpha1.SchemeGitHub && !validURI(b.topic) {
 		r.warn("spec.principals", "Requests to %s are refused: its key is no authid, or its topic no URI.", b.path)
 		return
@@ -89,14 +89,14 @@ func (c *crossbar) signature(r *realm, b bridge) {
 		r.warn("spec.principals", "Requests to %s need another key than %s: a principal has one role and at most %d secrets.", b.path, b.key, maxSignatures)
 		return
 	}
-	if c.listener.exposes(b.way.endpoint) || b.requiresIP || b.requiresTLS && c.listener.chosen().tls == nil {
+	if c.listener.isMoreOpenThan(b.point.endpoint) || b.requiresIP || b.requiresTLS && c.listener.chosen().tls == nil {
 		b.secret = rand.Text()
 		r.warn("spec.principals", "Requests to %s were restricted by address or TLS, which is not possible here: give their senders the new secret of %s.", b.path, b.key)
 	}
 	if p.HTTP == nil {
 		p.HTTP = &v1alpha1.HTTPCredentials{}
 	}
-	signature := v1alpha1.SignatureCredential{Scheme: b.scheme, SecretRef: c.secret(b.key, string(b.action), b.secret), Action: b.action, URI: b.topic}
+	signature := v1alpha1.SignatureCredential{Scheme: b.scheme, SecretRef: c.storeSecret(b.key, string(b.action), b.secret), Action: b.action, URI: b.topic}
 	if !slices.Contains(p.HTTP.Signatures, signature) {
 		p.HTTP.Signatures = append(p.HTTP.Signatures, signature)
 	}

@@ -16,17 +16,17 @@ import (
 
 // convertRESTComponent converts a Crossbar.io MessageForwarder or RESTCallee, which send HTTP requests. It returns false for
 // any other component, and for one whose realm is on another node. role is the component's role, or "" if unknown.
-func (c *crossbar) restComponent(worker scope, from *value, role string) bool {
-	class := from.word("classname")
+func (c *crossbar) convertRESTComponent(worker scope, from *value, role string) bool {
+	class := from.stringField("classname")
 	if !strings.HasPrefix(class, "crossbar.bridge.rest.") && !strings.HasPrefix(class, "crossbar.adapter.rest.") {
 		return false
 	}
-	r := worker.realm(from.word("realm"))
+	r := worker.realm(from.stringField("realm"))
 	switch {
 	case r != nil && strings.HasSuffix(class, ".MessageForwarder"):
-		c.forwarder(r, r.role(role), from.object("extra"))
+		c.convertForwarder(r, r.role(role), from.object("extra"))
 	case r != nil && strings.HasSuffix(class, ".RESTCallee"):
-		c.restCallee(r, r.role(role), from.object("extra"))
+		c.convertRESTCallee(r, r.role(role), from.object("extra"))
 	default:
 		return false
 	}
@@ -41,8 +41,8 @@ func forbids(role *v1alpha1.Role, action v1alpha1.Action, match v1alpha1.Pattern
 }
 
 // convertForwarder adds a webhook for each subscription of a Crossbar.io MessageForwarder.
-func (c *crossbar) forwarder(r *realm, role *v1alpha1.Role, extra *value) {
-	method := strings.ToUpper(cmp.Or(extra.word("method"), http.MethodPost))
+func (c *crossbar) convertForwarder(r *realm, role *v1alpha1.Role, extra *value) {
+	method := strings.ToUpper(cmp.Or(extra.stringField("method"), http.MethodPost))
 	if !slices.Contains([]string{http.MethodPost, http.MethodPut, http.MethodPatch}, method) {
 		r.note("spec.webhooks", "Events are sent with POST in place of %s.", method)
 		method = http.MethodPost
@@ -52,8 +52,8 @@ func (c *crossbar) forwarder(r *realm, role *v1alpha1.Role, extra *value) {
 	}
 	for _, subscription := range extra.objects("subscriptions") {
 		w := v1alpha1.Webhook{
-			Name: fmt.Sprintf("forwarder-%d", len(r.Spec.Webhooks)+1), URI: subscription.word("topic"),
-			Match: v1alpha1.PatternMatch(subscription.word("match")),
+			Name: fmt.Sprintf("forwarder-%d", len(r.Spec.Webhooks)+1), URI: subscription.stringField("topic"),
+			Match: v1alpha1.PatternMatch(subscription.stringField("match")),
 		}
 		match := cmp.Or(w.Match, v1alpha1.PatternExact)
 		var why string
@@ -67,7 +67,7 @@ func (c *crossbar) forwarder(r *realm, role *v1alpha1.Role, extra *value) {
 		case len(r.Spec.Webhooks) == v1alpha1.MaxWebhooks:
 			why = fmt.Sprintf("a realm has at most %d webhooks", v1alpha1.MaxWebhooks)
 		default:
-			w.URL, why = c.allowURL(subscription.word("url"))
+			w.URL, why = c.allowURL(subscription.stringField("url"))
 		}
 		if why != "" {
 			r.note("spec.webhooks", "The MessageForwarder of %q is left out: %s.", w.URI, why)
@@ -83,9 +83,9 @@ func (c *crossbar) forwarder(r *realm, role *v1alpha1.Role, extra *value) {
 }
 
 // convertRESTCallee adds a WampProcedure with spec.http for a Crossbar.io RESTCallee.
-func (c *crossbar) restCallee(r *realm, role *v1alpha1.Role, extra *value) {
-	uri := extra.word("procedure")
-	name := c.objects.of(r.Spec.Realm + " " + uri)
+func (c *crossbar) convertRESTCallee(r *realm, role *v1alpha1.Role, extra *value) {
+	uri := extra.stringField("procedure")
+	name := c.objectNames.nameFor(r.Spec.Realm + " " + uri)
 	service := &v1alpha1.HTTPService{Format: v1alpha1.FormatRequest}
 	var why string
 	switch {
@@ -96,14 +96,14 @@ func (c *crossbar) restCallee(r *realm, role *v1alpha1.Role, extra *value) {
 	case slices.ContainsFunc(c.procedures, func(p *v1alpha1.WampProcedure) bool { return p.Name == name }):
 		why = "an earlier one has the same procedure"
 	default:
-		service.URL, why = c.allowURL(extra.word("baseurl"))
+		service.URL, why = c.allowURL(extra.stringField("baseurl"))
 	}
 	if why != "" {
-		c.top.note("spec.egress", "The RESTCallee of %q is left out: %s.", uri, why)
+		c.clusterDoc.note("spec.egress", "The RESTCallee of %q is left out: %s.", uri, why)
 		c.hint("the RESTCallee of %q is left out: %s", uri, why)
 		return
 	}
-	c.top.note("spec.egress", "Callers of %s reach only URLs below its baseurl.", uri)
+	c.clusterDoc.note("spec.egress", "Callers of %s reach only URLs below its baseurl.", uri)
 	c.hint("callers of %s reach only URLs below its baseurl", uri)
 	c.procedures = append(c.procedures, &v1alpha1.WampProcedure{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: v1alpha1.KindWampProcedure},
@@ -131,7 +131,7 @@ func (c *crossbar) allowURL(text string) (allowed, why string) {
 	egress.Allow = append(egress.Allow, v1alpha1.EgressRule{Host: host, Ports: []int32{int32(port)}})
 	c.cluster.Spec.Egress = egress
 	if address, _ := netip.ParseAddr(host); host == "localhost" || address.IsLoopback() {
-		c.top.note("spec.egress", "In Kubernetes %s is the router's own pod: write the name of a Service, here and in the URL.", u.Host)
+		c.clusterDoc.note("spec.egress", "In Kubernetes %s is the router's own pod: write the name of a Service, here and in the URL.", u.Host)
 		c.hint("in Kubernetes %s is the router's own pod: replace it with the name of a Service", u.Host)
 	}
 	return text, ""

@@ -16,7 +16,7 @@ type scope struct {
 
 // realm returns the worker's realm that the input file calls source, or nil.
 func (s scope) realm(source string) *realm {
-	if i := slices.IndexFunc(s.realms, func(r *realm) bool { return r.source == source }); i >= 0 {
+	if i := slices.IndexFunc(s.realms, func(r *realm) bool { return r.sourceName == source }); i >= 0 {
 		return s.realms[i]
 	}
 	return nil
@@ -25,11 +25,11 @@ func (s scope) realm(source string) *realm {
 // admits reports whether the worker's clients can join r with role. If role is "trusted", which is built into every
 // Crossbar.io realm, it first creates that role.
 func (s scope) admits(r *realm, role string) bool {
-	if !slices.Contains(s.realms, r) || s.routes != nil && s.routes.object(r.source).at(role) == nil {
+	if !slices.Contains(s.realms, r) || s.routes != nil && s.routes.object(r.sourceName).field(role) == nil {
 		return false
 	}
 	if role == "trusted" && r.role(role) == nil {
-		r.addRole(role, allowedEverything())
+		r.addRole(role, unrestrictedRole())
 	}
 	return r.role(role) != nil
 }
@@ -37,7 +37,7 @@ func (s scope) admits(r *realm, role string) bool {
 // unroutedRole returns a role of r for which a Crossbar.io proxy worker has no route, or "".
 func (c *crossbar) unroutedRole(s scope, r *realm) string {
 	for _, role := range c.declared[r].realm.objects("roles") {
-		if name := role.word("name"); s.routes != nil && s.routes.object(r.source).at(name) == nil {
+		if name := role.stringField("name"); s.routes != nil && s.routes.object(r.sourceName).field(name) == nil {
 			return name
 		}
 	}
@@ -47,7 +47,7 @@ func (c *crossbar) unroutedRole(s scope, r *realm) string {
 // disabled reports whether a Crossbar.io worker's options.disabled may be true. A value that depends on an environment
 // variable is treated as true.
 func disabled(worker *value) bool {
-	return !slices.Contains([]string{"", "false", "no", "off", "0"}, strings.ToLower(worker.object("options").word("disabled")))
+	return !slices.Contains([]string{"", "false", "no", "off", "0"}, strings.ToLower(worker.object("options").stringField("disabled")))
 }
 
 // declaration holds a realm's object in the Crossbar.io configuration, and the worker that contains it.
@@ -57,28 +57,28 @@ type declaration struct{ worker, realm *value }
 // can become one WampRealm. Otherwise they were isolated from each other, and must stay separate.
 func (d declaration) replicates(other declaration) bool {
 	linked := len(d.realm.list("rlinks")) > 0 && len(other.realm.list("rlinks")) > 0
-	return d.realm.at("roles").equal(other.realm.at("roles")) && d.realm.at("options").equal(other.realm.at("options")) &&
-		(linked || d.worker.at("transports").equal(other.worker.at("transports")))
+	return d.realm.field("roles").equal(other.realm.field("roles")) && d.realm.field("options").equal(other.realm.field("options")) &&
+		(linked || d.worker.field("transports").equal(other.worker.field("transports")))
 }
 
 // convertRouterWorker converts the realms of a Crossbar.io router worker, and returns them as the worker's scope.
-func (c *crossbar) router(worker *value) (s scope) {
+func (c *crossbar) convertRouterWorker(worker *value) (s scope) {
 	for _, from := range worker.objects("realms") {
 		name, here := from.required("name"), declaration{worker, from}
-		if i := slices.IndexFunc(c.realms, func(r *realm) bool { return r.source == name && c.declared[r].replicates(here) }); i >= 0 {
+		if i := slices.IndexFunc(c.realms, func(r *realm) bool { return r.sourceName == name && c.declared[r].replicates(here) }); i >= 0 {
 			s.realms = append(s.realms, c.realms[i])
 			continue
 		}
 		uri := name
-		for n := 2; slices.ContainsFunc(c.realms, func(r *realm) bool { return r.source == uri || r.Spec.Realm == uri }); n++ {
+		for n := 2; slices.ContainsFunc(c.realms, func(r *realm) bool { return r.sourceName == uri || r.Spec.Realm == uri }); n++ {
 			uri = fmt.Sprintf("%s-%d", name, n)
 		}
 		r := c.realm(uri)
-		if r.source = name; uri != name {
+		if r.sourceName = name; uri != name {
 			r.warn("spec.realm", "This was the realm %s of %s, separate from that of another worker. Its clients have to change the name, unless you merge the two.", name, worker.path)
 		}
 		c.declared[r] = here
-		c.fill(r, from)
+		c.convertRealm(r, from)
 		s.realms = append(s.realms, r)
 	}
 	return s
@@ -86,13 +86,13 @@ func (c *crossbar) router(worker *value) (s scope) {
 
 // nodeScope returns the realms that a proxy or container worker can reach. It omits, with a warning, the realms whose name
 // is ambiguous among the router workers.
-func (c *crossbar) node(worker *value) scope {
+func (c *crossbar) nodeScope(worker *value) scope {
 	s := scope{routes: worker.object("routes")}
 	for _, r := range c.realms {
 		switch {
-		case s.routes != nil && s.routes.at(r.source) == nil:
-		case slices.ContainsFunc(c.realms, func(other *realm) bool { return other != r && other.source == r.source }):
-			r.warn("spec.principals", "Several workers had a realm %s: add the clients of %s to the right one.", r.source, worker.path)
+		case s.routes != nil && s.routes.field(r.sourceName) == nil:
+		case slices.ContainsFunc(c.realms, func(other *realm) bool { return other != r && other.sourceName == r.sourceName }):
+			r.warn("spec.principals", "Several workers had a realm %s: add the clients of %s to the right one.", r.sourceName, worker.path)
 		default:
 			s.realms = append(s.realms, r)
 		}

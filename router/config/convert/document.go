@@ -25,7 +25,7 @@ type document struct {
 type note struct{ path, text string }
 
 func (d *document) note(path, format string, args ...any) {
-	text := sentence(format, args...)
+	text := safeSprintf(format, args...)
 	if text != "" && !slices.Contains(d.notes, note{path, text}) {
 		d.notes = append(d.notes, note{path, text})
 	}
@@ -33,7 +33,7 @@ func (d *document) note(path, format string, args ...any) {
 
 // safeSprintf is like fmt.Sprintf, but replaces unprintable characters in string arguments, so that text from the input file
 // cannot break out of a comment line.
-func sentence(format string, args ...any) string {
+func safeSprintf(format string, args ...any) string {
 	for i, arg := range args {
 		if text, ok := arg.(string); ok {
 			args[i] = strings.Map(func(r rune) rune {
@@ -49,9 +49,9 @@ func sentence(format string, args ...any) string {
 
 // Maximum widths in the generated YAML, in bytes.
 const (
-	flowWidth    = 112 // a map or list written on one line
-	lineComment  = 60  // a comment at the end of a value's line
-	commentWidth = 100 // a comment on its own lines
+	flowWidth        = 112 // a map or list written on one line
+	lineCommentWidth = 60  // a comment at the end of a value's line
+	commentWidth     = 100 // a comment on its own lines
 )
 
 // yaml returns the document with its comments.
@@ -68,13 +68,13 @@ func (d *document) yaml() ([]byte, error) {
 	if c := root.Content; len(c) > 3 && c[2].Value == "apiVersion" { // put apiVersion before kind, as is customary
 		c[0], c[1], c[2], c[3] = c[2], c[3], c[0], c[1]
 	}
-	places := make([]place, len(d.notes))
+	targets := make([]commentTarget, len(d.notes))
 	for i, n := range d.notes {
-		places[i] = find(root, n.path)
+		targets[i] = findCommentTarget(root, n.path)
 	}
 	block := map[*yaml.Node]bool{root: true}
-	for _, p := range places {
-		for _, above := range p.above {
+	for _, p := range targets {
+		for _, above := range p.ancestors {
 			block[above] = true
 		}
 	}
@@ -83,12 +83,12 @@ func (d *document) yaml() ([]byte, error) {
 			block[root.Content[i+1]] = true
 		}
 	}
-	arrange(root, block)
-	for i, p := range places {
+	setStyles(root, block)
+	for i, p := range targets {
 		texts := []string{d.notes[i].text}
-		for j := i + 1; j < len(places); j++ {
-			if places[j].value == p.value && places[j].after == p.after {
-				texts, places[j].value = append(texts, d.notes[j].text), nil
+		for j := i + 1; j < len(targets); j++ {
+			if targets[j].value == p.value && targets[j].after == p.after {
+				texts, targets[j].value = append(texts, d.notes[j].text), nil
 			}
 		}
 		if p.value != nil {
@@ -106,43 +106,43 @@ func (d *document) yaml() ([]byte, error) {
 }
 
 // commentTarget is the YAML node to which a comment is attached.
-type place struct {
-	above []*yaml.Node // enclosing nodes, which must use block style
-	key   *yaml.Node   // nil for an item of a list
-	value *yaml.Node
-	after bool // true if the field is missing, so the comment follows the parent's last field
+type commentTarget struct {
+	ancestors []*yaml.Node // enclosing nodes, which must use block style
+	key       *yaml.Node   // nil for an item of a list
+	value     *yaml.Node
+	after     bool // true if the field is missing, so the comment follows the parent's last field
 }
 
-var step = regexp.MustCompile(`[^.\[\]]+`)
+var pathStep = regexp.MustCompile(`[^.\[\]]+`)
 
-func find(root *yaml.Node, path string) place {
-	p := place{value: root}
+func findCommentTarget(root *yaml.Node, path string) commentTarget {
+	p := commentTarget{value: root}
 steps:
-	for _, name := range step.FindAllString(path, -1) {
+	for _, name := range pathStep.FindAllString(path, -1) {
 		within := p.value
 		switch within.Kind {
 		case yaml.MappingNode:
 			for i := 0; i+1 < len(within.Content); i += 2 {
 				if within.Content[i].Value == name {
-					p.above, p.key, p.value = append(p.above, within), within.Content[i], within.Content[i+1]
+					p.ancestors, p.key, p.value = append(p.ancestors, within), within.Content[i], within.Content[i+1]
 					continue steps
 				}
 			}
 		case yaml.SequenceNode:
 			if i, err := strconv.Atoi(name); err == nil && i < len(within.Content) {
-				p.above, p.key, p.value = append(p.above, within), nil, within.Content[i]
+				p.ancestors, p.key, p.value = append(p.ancestors, within), nil, within.Content[i]
 				continue
 			}
 		}
 		if n := len(within.Content); within.Kind == yaml.MappingNode && n > 0 {
-			p.above, p.key, p.value, p.after = append(p.above, within), within.Content[n-2], within.Content[n-1], true
+			p.ancestors, p.key, p.value, p.after = append(p.ancestors, within), within.Content[n-2], within.Content[n-1], true
 		}
 		break
 	}
 	return p
 }
 
-func (p *place) comment(texts []string) {
+func (p *commentTarget) comment(texts []string) {
 	at := p.value
 	if p.key != nil {
 		at = p.key
@@ -151,7 +151,7 @@ func (p *place) comment(texts []string) {
 	switch all := wrap(strings.Join(texts, "\n")); {
 	case p.after:
 		at.FootComment = strings.TrimPrefix(at.FootComment+"\n"+all, "\n")
-	case oneLine && len(texts) == 1 && len(texts[0]) <= lineComment:
+	case oneLine && len(texts) == 1 && len(texts[0]) <= lineCommentWidth:
 		p.value.LineComment = all
 	default:
 		at.HeadComment = all
@@ -180,23 +180,23 @@ func wrap(text string) string {
 
 // setStyles selects flow style for short maps and lists, except those in block. It also quotes the strings that YAML 1.1
 // parsers would read as another type.
-func arrange(n *yaml.Node, block map[*yaml.Node]bool) {
+func setStyles(n *yaml.Node, block map[*yaml.Node]bool) {
 	n.Style = 0
 	if n.Kind == yaml.ScalarNode {
-		if n.Tag == "!!str" && !plain(n.Value) {
+		if n.Tag == "!!str" && !isPlainScalar(n.Value) {
 			n.Style = yaml.DoubleQuotedStyle
 		}
 		return
 	}
 	for _, part := range n.Content {
-		arrange(part, block)
+		setStyles(part, block)
 	}
 	if !block[n] && width(n, 0) <= flowWidth {
 		n.Style = yaml.FlowStyle
 	}
 }
 
-func plain(text string) bool {
+func isPlainScalar(text string) bool {
 	out, err := yamlv2.Marshal(text)
 	return err == nil && string(out) == text+"\n"
 }

@@ -14,30 +14,30 @@ import (
 
 // listener merges the options of all transports in the input file, because a WampCluster has only one client port.
 type listener struct {
-	endpoints         []*endpoint
-	origins           [][]string // one list for each transport that restricts origins
-	anywhere          bool       // true if a transport accepts all origins
-	deflate           bool
-	pings             time.Duration
-	smallest, largest float64 // range of the transports' message size limits
-	anySize           bool    // true if a transport has no message size limit
-	polling           *v1alpha1.LongPollOptions
+	endpoints                  []*endpoint
+	origins                    [][]string // one list for each transport that restricts origins
+	anyOrigin                  bool       // true if a transport accepts all origins
+	deflate                    bool
+	pingInterval               time.Duration
+	minSizeLimit, maxSizeLimit float64 // range of the transports' message size limits
+	anySize                    bool    // true if a transport has no message size limit
+	polling                    *v1alpha1.LongPollOptions
 }
 
 // addOptions merges the options of one Crossbar.io transport into l.
-func (l *listener) options(o *output, kind string, transport, options *value) {
+func (l *listener) addOptions(o *output, kind string, transport, options *value) {
 	limit, limited := options.number("max_message_size")
 	if !limited {
 		limit, limited = transport.number("max_message_size")
 	}
 	if limited && limit > 0 {
-		l.smallest, l.largest = min(cmp.Or(l.smallest, limit), limit), max(l.largest, limit)
+		l.minSizeLimit, l.maxSizeLimit = min(cmp.Or(l.minSizeLimit, limit), limit), max(l.maxSizeLimit, limit)
 	} else {
 		l.anySize = true
 	}
 	l.keepAlive(o, options)
 	if timeout, _ := options.number("open_handshake_timeout"); timeout > 0 {
-		o.top.note("spec.limits", "handshakeTimeout has its default: here it includes the log-in.")
+		o.clusterDoc.note("spec.limits", "handshakeTimeout has its default: here it includes the log-in.")
 	}
 	if kind != "websocket" {
 		return
@@ -46,8 +46,8 @@ func (l *listener) options(o *output, kind string, transport, options *value) {
 		l.deflate = l.deflate || compression.object("deflate") != nil
 		compression.object("deflate").skip()
 	}
-	origins := options.words("allowed_origins")
-	if options.yes("allow_null_origin") && len(origins) > 0 && !slices.Contains(origins, "*") {
+	origins := options.stringList("allowed_origins")
+	if options.isTrue("allow_null_origin") && len(origins) > 0 && !slices.Contains(origins, "*") {
 		origins = append(origins, "null")
 	}
 	if len(origins) == 0 {
@@ -68,13 +68,13 @@ func (l *listener) keepAlive(o *output, options *value) {
 	switch {
 	case timeout > 2*interval:
 		o.warn("spec.limits", "auto_ping_timeout is %v, but a client has twice keepAlive to answer a ping: decide on spec.limits.keepAlive.",
-			period(timeout/1000, 24*time.Hour))
+			clampedDuration(timeout/1000, 24*time.Hour))
 	case timeout > 0:
 		interval = (interval + timeout) / 3
-		o.top.note("spec.limits", "A silent client is disconnected after three times keepAlive, which is auto_ping_interval plus auto_ping_timeout.")
+		o.clusterDoc.note("spec.limits", "A silent client is disconnected after three times keepAlive, which is auto_ping_interval plus auto_ping_timeout.")
 	}
-	if every := period(interval/1000, time.Hour); l.pings == 0 || every < l.pings {
-		l.pings = every
+	if every := clampedDuration(interval/1000, time.Hour); l.pingInterval == 0 || every < l.pingInterval {
+		l.pingInterval = every
 	}
 }
 
@@ -92,10 +92,10 @@ func (l *listener) longPoll(o *output, path string, options *value) {
 		o.warn("spec.listener.longPoll", "Long-poll clients of %s have to use %s.", path, l.polling.Path)
 	}
 	if seconds, _ := options.number("request_timeout"); seconds > 0 {
-		l.polling.PollTimeout = &metav1.Duration{Duration: period(seconds, 5*time.Minute)}
+		l.polling.PollTimeout = &metav1.Duration{Duration: clampedDuration(seconds, 5*time.Minute)}
 	}
 	if seconds, _ := options.number("session_timeout"); seconds > 0 {
-		l.polling.IdleTimeout = &metav1.Duration{Duration: period(seconds, time.Hour)}
+		l.polling.IdleTimeout = &metav1.Duration{Duration: clampedDuration(seconds, time.Hour)}
 	}
 }
 
@@ -112,24 +112,24 @@ func (l *listener) finish(o *output, certificate, key string) {
 		spec.Listener.WebSocket.Compression = &v1alpha1.CompressionOptions{}
 	}
 	spec.Listener.LongPoll = l.polling
-	if l.pings > 0 {
-		spec.Limits.KeepAlive = &metav1.Duration{Duration: l.pings}
+	if l.pingInterval > 0 {
+		spec.Limits.KeepAlive = &metav1.Duration{Duration: l.pingInterval}
 	}
-	if !l.anySize && l.largest > 0 {
-		spec.Limits.MessageSize = size(l.largest, 1<<10, 16<<20)
+	if !l.anySize && l.maxSizeLimit > 0 {
+		spec.Limits.MessageSize = clampedSize(l.maxSizeLimit, 1<<10, 16<<20)
 	}
-	if l.smallest > 0 && (l.anySize || l.smallest < l.largest) || l.largest > 16<<20 {
+	if l.minSizeLimit > 0 && (l.anySize || l.minSizeLimit < l.maxSizeLimit) || l.maxSizeLimit > 16<<20 {
 		o.hint("one limit of at most 16Mi applies to the messages of all clients: decide on spec.limits.messageSize")
 	}
-	o.top.note("spec.service", "For clients outside of the Kubernetes cluster add: service: {type: LoadBalancer}")
+	o.clusterDoc.note("spec.service", "For clients outside of the Kubernetes cluster add: service: {type: LoadBalancer}")
 }
 
 // clampedDuration converts seconds to a duration between one second and limit.
-func period(seconds float64, most time.Duration) time.Duration {
-	return time.Duration(min(max(seconds, 1), most.Seconds())*1000) * time.Millisecond
+func clampedDuration(seconds float64, limit time.Duration) time.Duration {
+	return time.Duration(min(max(seconds, 1), limit.Seconds())*1000) * time.Millisecond
 }
 
 // clampedSize converts n bytes to a Quantity between least and most.
-func size(n float64, least, most int64) *resource.Quantity {
+func clampedSize(n float64, least, most int64) *resource.Quantity {
 	return resource.NewQuantity(int64(min(max(n, float64(least)), float64(most))), resource.BinarySI)
 }

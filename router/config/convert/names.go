@@ -12,12 +12,12 @@ import (
 )
 
 // nameAllocator converts arbitrary strings to unique names with a limited length and character set.
-type names struct {
-	longest int
-	allowed func(r rune) bool
-	lower   bool
-	given   map[string]string // maps each input string to its name
-	taken   map[string]bool
+type nameAllocator struct {
+	maxLength int
+	allowed   func(r rune) bool
+	lower     bool
+	assigned  map[string]string // maps each input string to its name
+	taken     map[string]bool
 }
 
 func letterOrDigit(r rune) bool {
@@ -25,42 +25,42 @@ func letterOrDigit(r rune) bool {
 }
 
 // objectNames returns an allocator of valid Kubernetes resource names.
-func objectNames() *names {
-	return &names{longest: 253, lower: true, allowed: func(r rune) bool { return letterOrDigit(r) || r == '-' || r == '.' }}
+func objectNames() *nameAllocator {
+	return &nameAllocator{maxLength: 253, lower: true, allowed: func(r rune) bool { return letterOrDigit(r) || r == '-' || r == '.' }}
 }
 
 // roleNames returns an allocator of valid role names for one realm.
-func roleNames() *names {
-	return &names{longest: 63, allowed: func(r rune) bool { return letterOrDigit(r) || strings.ContainsRune("-_.", r) }}
+func roleNames() *nameAllocator {
+	return &nameAllocator{maxLength: 63, allowed: func(r rune) bool { return letterOrDigit(r) || strings.ContainsRune("-_.", r) }}
 }
 
 // secretKeys returns an allocator of valid keys for one Secret.
-func secretKeys() *names {
-	return &names{longest: 253, allowed: func(r rune) bool { return letterOrDigit(r) || strings.ContainsRune("-_.", r) }}
+func secretKeys() *nameAllocator {
+	return &nameAllocator{maxLength: 253, allowed: func(r rune) bool { return letterOrDigit(r) || strings.ContainsRune("-_.", r) }}
 }
 
 // nameFor returns a valid name for text, and always the same name for the same text. If the name would collide with that of
 // another text, a hash of text is appended.
-func (n *names) of(text string) string { return n.like(text, text) }
+func (n *nameAllocator) nameFor(text string) string { return n.nameBasedOn(text, text) }
 
 // nameBasedOn is like nameFor, but derives the name from wanted. text only identifies the entry.
-func (n *names) like(wanted, text string) string {
-	if name, ok := n.given[text]; ok {
+func (n *nameAllocator) nameBasedOn(wanted, text string) string {
+	if name, ok := n.assigned[text]; ok {
 		return name
 	}
-	if n.given == nil {
-		n.given, n.taken = map[string]string{}, map[string]bool{}
+	if n.assigned == nil {
+		n.assigned, n.taken = map[string]string{}, map[string]bool{}
 	}
-	name := n.make(wanted)
+	name := n.sanitize(wanted)
 	if n.taken[name] || name == "" {
 		sum := sha256.Sum256([]byte(text))
-		name = strings.TrimLeft(name[:min(len(name), n.longest-9)]+"-"+hex.EncodeToString(sum[:4]), "-")
+		name = strings.TrimLeft(name[:min(len(name), n.maxLength-9)]+"-"+hex.EncodeToString(sum[:4]), "-")
 	}
-	n.given[text], n.taken[name] = name, true
+	n.assigned[text], n.taken[name] = name, true
 	return name
 }
 
-func (n *names) make(text string) string {
+func (n *nameAllocator) sanitize(text string) string {
 	if n.lower {
 		text = strings.ToLower(text)
 	}
@@ -80,13 +80,13 @@ func (n *names) make(text string) string {
 		}
 	}
 	name = strings.Trim(name, "-_.")
-	return strings.Trim(name[:min(len(name), n.longest)], "-_.")
+	return strings.Trim(name[:min(len(name), n.maxLength)], "-_.")
 }
 
 // clusterName derives a WampCluster name from the last component of a realm's URI.
 func clusterName(realm string) string {
-	n := &names{longest: 40, lower: true, allowed: func(r rune) bool { return letterOrDigit(r) || r == '-' }}
-	name := strings.TrimLeft(n.make(realm[strings.LastIndexByte(realm, '.')+1:]), "-0123456789")
+	n := &nameAllocator{maxLength: 40, lower: true, allowed: func(r rune) bool { return letterOrDigit(r) || r == '-' }}
+	name := strings.TrimLeft(n.sanitize(realm[strings.LastIndexByte(realm, '.')+1:]), "-0123456789")
 	if name == "" || name == "realm1" { // "realm1" is the generic name in most examples
 		return "wamp"
 	}
@@ -119,21 +119,21 @@ func validAuthID(name string) bool {
 }
 
 // secretData collects the keys and values of the generated Secret.
-type vault struct {
+type secretData struct {
 	name   string
-	keys   *names
+	keys   *nameAllocator
 	values map[string]string
 }
 
 // add stores a principal's credential in the Secret, and returns a reference to its key. Equal values of the same principal
 // share a key.
-func (v *vault) keep(of, what, value string) v1alpha1.SecretKeyReference {
-	key := v.keys.of(of)
+func (v *secretData) add(principal, purpose, value string) v1alpha1.SecretKeyReference {
+	key := v.keys.nameFor(principal)
 	if present, ok := v.values[key]; ok && present != value {
-		key = v.keys.of(of + "-" + what)
+		key = v.keys.nameFor(principal + "-" + purpose)
 		for present, ok = v.values[key]; ok && present != value; present, ok = v.values[key] {
-			what += "-next"
-			key = v.keys.of(of + "-" + what)
+			purpose += "-next"
+			key = v.keys.nameFor(principal + "-" + purpose)
 		}
 	}
 	v.values[key] = value
@@ -142,6 +142,6 @@ func (v *vault) keep(of, what, value string) v1alpha1.SecretKeyReference {
 
 // reserveKey returns a reference to a Secret key that the user must fill in, because its environment variable is unset.
 // Different variables get different keys, even for principals with the same name.
-func (v *vault) missing(of, what, variable string) v1alpha1.SecretKeyReference {
-	return v1alpha1.SecretKeyReference{Name: v.name, Key: v.keys.like(of+"-"+what, of+"\n"+what+"\n"+variable)}
+func (v *secretData) reserveKey(principal, purpose, variable string) v1alpha1.SecretKeyReference {
+	return v1alpha1.SecretKeyReference{Name: v.name, Key: v.keys.nameBasedOn(principal+"-"+purpose, principal+"\n"+purpose+"\n"+variable)}
 }

@@ -25,11 +25,11 @@ func convertNexus(out *output, root *value) error {
 	if len(realms) > 0 {
 		first = realms[0].required("uri")
 	}
-	if err := out.begin(first); err != nil {
+	if err := out.initCluster(first); err != nil {
 		return err
 	}
 	if template != nil {
-		out.top.note("spec.realms", "Without counterpart: realm_template. Add a WampRealm for each realm that clients use.")
+		out.clusterDoc.note("spec.realms", "Without counterpart: realm_template. Add a WampRealm for each realm that clients use.")
 		out.hint("realms are not created on demand: add a WampRealm for each one that clients use")
 	}
 	for _, realm := range realms {
@@ -42,26 +42,26 @@ func convertNexus(out *output, root *value) error {
 	}
 	nexusListener(out, root)
 	router.skip("realms", "realm_template")
-	if rest := root.rest(); len(rest) > 0 {
-		out.top.note("spec", "Without counterpart: %s.", strings.Join(rest, ", "))
+	if rest := root.unreadRecursive(); len(rest) > 0 {
+		out.clusterDoc.note("spec", "Without counterpart: %s.", strings.Join(rest, ", "))
 	}
 	return nil
 }
 
 func nexusRealm(r *realm, from *value) {
-	if from.yes("anonymous_auth") {
+	if from.isTrue("anonymous_auth") {
 		const role = "anonymous"
 		all := []v1alpha1.Action{v1alpha1.ActionCall, v1alpha1.ActionRegister, v1alpha1.ActionPublish, v1alpha1.ActionSubscribe}
-		if from.yes("allow_disclose") {
+		if from.isTrue("allow_disclose") {
 			all = append(all, v1alpha1.ActionDisclose)
 		}
 		nothing := []v1alpha1.Action{}
 		permissions := []v1alpha1.Permission{{Match: v1alpha1.PatternPrefix, Allow: all}}
-		if !from.yes("enable_meta_kill") {
-			r.note(r.nextRole()+".permissions[1]", "enable_meta_kill: false")
+		if !from.isTrue("enable_meta_kill") {
+			r.note(r.nextRolePath()+".permissions[1]", "enable_meta_kill: false")
 			permissions = append(permissions, v1alpha1.Permission{URI: "wamp.session.kill", Match: v1alpha1.PatternPrefix, Allow: nothing})
 		}
-		r.note(r.nextRole()+".permissions["+strconv.Itoa(len(permissions))+"]", "not in nexus")
+		r.note(r.nextRolePath()+".permissions["+strconv.Itoa(len(permissions))+"]", "not in nexus")
 		r.addRole(role, v1alpha1.Role{Permissions: append(permissions,
 			v1alpha1.Permission{URI: "wamp.registration.remove_callee", Match: v1alpha1.PatternExact, Allow: nothing},
 			v1alpha1.Permission{URI: "wamp.session.rebalance", Match: v1alpha1.PatternExact, Allow: nothing},
@@ -74,7 +74,7 @@ func nexusRealm(r *realm, from *value) {
 		r.note("spec.principals", "Add principals and their roles: anonymous_auth is false, and authenticators of nexus are Go code.")
 	}
 	for _, history := range from.objects("event_history") {
-		h := v1alpha1.EventHistory{URI: history.word("topic"), Match: v1alpha1.PatternMatch(history.word("match"))}
+		h := v1alpha1.EventHistory{URI: history.stringField("topic"), Match: v1alpha1.PatternMatch(history.stringField("match"))}
 		if h.Match == "" {
 			h.Match = v1alpha1.PatternExact
 		}
@@ -82,12 +82,12 @@ func nexusRealm(r *realm, from *value) {
 			r.note("spec.eventHistory", "The history of %q is left out: no topic has such a URI.", h.URI)
 			continue
 		}
-		limit := min(max(count(history, "limit", 1000), 1), 100000)
+		limit := min(max(int32Field(history, "limit", 1000), 1), 100000)
 		h.Limit = &limit
 		r.Spec.EventHistory = append(r.Spec.EventHistory, h)
 	}
 	from.skip("meta_strict")
-	if rest := from.rest(); len(rest) > 0 {
+	if rest := from.unreadRecursive(); len(rest) > 0 {
 		r.note("spec.options", "Without counterpart: %s.", strings.Join(rest, ", "))
 	}
 }
@@ -97,8 +97,8 @@ func nexusListener(out *output, root *value) {
 	var l listener
 	for _, transport := range []struct{ name, address string }{{"websocket", "address"}, {"rawsocket", "tcp_address"}} {
 		from := root.object(transport.name)
-		if at := endpointOf(from.word(transport.address)); at != nil {
-			if from.word("cert_file") != "" {
+		if at := endpointOf(from.stringField(transport.address)); at != nil {
+			if from.stringField("cert_file") != "" {
 				at.tls = from
 			}
 			l.endpoints = append(l.endpoints, at)
@@ -106,24 +106,24 @@ func nexusListener(out *output, root *value) {
 	}
 	web, raw := root.object("websocket"), root.object("rawsocket")
 	if seconds, _ := web.number("keep_alive"); seconds > 0 {
-		l.pings = period(seconds, time.Hour)
+		l.pingInterval = clampedDuration(seconds, time.Hour)
 	}
 	raw.skip("tcp_keepalive_interval")
-	if l.largest, _ = raw.number("max_msg_len"); web.word("address") != "" {
+	if l.maxSizeLimit, _ = raw.number("max_msg_len"); web.stringField("address") != "" {
 		l.anySize = true // nexus does not limit the size of WebSocket messages
 	}
-	l.deflate = web.yes("enable_compression")
-	origins := nexusOrigins(web.words("allow_origins"))
+	l.deflate = web.isTrue("enable_compression")
+	origins := nexusOrigins(web.stringList("allow_origins"))
 	l.allowOrigins(out, origins)
 	if len(origins) > 0 && !slices.Contains(origins, "*") {
 		out.warn("spec.listener.webSocket", "nexus also accepted its own address as Origin, which some programs send, such as Python's websocket-client: add the routers' address to allowedOrigins.")
 	}
-	if path := raw.word("unix_address"); path != "" {
-		l.endpoints = append(l.endpoints, &endpoint{reach: reachSocket})
+	if path := raw.stringField("unix_address"); path != "" {
+		l.endpoints = append(l.endpoints, &endpoint{exposure: exposureSocket})
 		out.warn("spec.listener", "Without counterpart: the Unix socket %s.", path)
 	}
-	if size := root.at("out_queue_size"); size != nil {
-		out.top.note("spec.limits", "out_queue_size counts messages; here outboundSoft and outboundHard count bytes.")
+	if size := root.field("out_queue_size"); size != nil {
+		out.clusterDoc.note("spec.limits", "out_queue_size counts messages; here outboundSoft and outboundHard count bytes.")
 	}
 	l.finish(out, "cert_file", "key_file")
 }
@@ -147,5 +147,5 @@ func endpointOf(address string) *endpoint {
 		return nil
 	}
 	n, _ := strconv.ParseUint(port, 10, 16) // 0 for a named port, such as "http"
-	return &endpoint{port: int32(n), reach: reachOf(host)}
+	return &endpoint{port: int32(n), exposure: exposureOf(host)}
 }

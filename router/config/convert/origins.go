@@ -10,7 +10,7 @@ import (
 // allowOrigins records the WebSocket origins that one transport in the input file allows.
 func (l *listener) allowOrigins(o *output, origins []string) {
 	if slices.Contains(origins, "*") {
-		l.anywhere = true
+		l.anyOrigin = true
 		return
 	}
 	var valid []string
@@ -31,10 +31,10 @@ func (l *listener) allowOrigins(o *output, origins []string) {
 func (l *listener) setOrigins(o *output) {
 	allowed := &o.cluster.Spec.Listener.WebSocket.AllowedOrigins
 	switch {
-	case l.anywhere && len(l.origins) == 0:
+	case l.anyOrigin && len(l.origins) == 0:
 		*allowed = []string{"*"}
-		o.top.note("spec.listener.webSocket", "pages of all sites, as before")
-	case l.anywhere:
+		o.clusterDoc.note("spec.listener.webSocket", "pages of all sites, as before")
+	case l.anyOrigin:
 		o.hint("one transport accepted pages of all sites and another did not: decide on spec.listener.webSocket.allowedOrigins")
 	}
 	for _, origin := range slices.Concat(l.origins...) {

@@ -10,7 +10,7 @@ import (
 )
 
 // unrestrictedRole returns a role that may call, register, publish and subscribe on every URI.
-func allowedEverything() v1alpha1.Role { return v1alpha1.Role{Permissions: everything()} }
+func unrestrictedRole() v1alpha1.Role { return v1alpha1.Role{Permissions: fullPermissions()} }
 
 // denial returns the permission that allows nothing below a prefix.
 func denial(prefix string) v1alpha1.Permission {

@@ -13,48 +13,48 @@ import (
 )
 
 // exposure says from where clients can connect to an endpoint. A higher value means a wider network.
-type reach int
+type exposure int
 
 const (
-	reachSocket reach = iota
-	reachLoopback
-	reachPrivate
-	reachPublic
+	exposureSocket exposure = iota
+	exposureLoopback
+	exposurePrivate
+	exposurePublic
 )
 
 // exposureOf classifies the bind address of a TCP port. An address that cannot be classified, such as a host name or a
 // variable, is treated as private.
-func reachOf(host string) reach {
+func exposureOf(host string) exposure {
 	ip, err := netip.ParseAddr(host)
 	switch ip = ip.Unmap(); {
 	case host == "" || ip.IsUnspecified():
-		return reachPublic
+		return exposurePublic
 	case host == "localhost" || ip.IsLoopback():
-		return reachLoopback
+		return exposureLoopback
 	case err != nil || ip.IsPrivate() || ip.IsLinkLocalUnicast():
-		return reachPrivate
+		return exposurePrivate
 	}
-	return reachPublic
+	return exposurePublic
 }
 
 // endpoint is a TCP port or Unix socket on which the old router listened.
 type endpoint struct {
-	port  int32 // 0 if the endpoint has no fixed port
-	reach reach
-	tls   *value
+	port     int32 // 0 if the endpoint has no fixed port
+	exposure exposure
+	tls      *value
 	// httpOnly is true if the endpoint serves only Crossbar.io's HTTP bridge, and no WAMP clients.
 	httpOnly bool
 }
 
 // clientCAFiles returns the CA files against which the endpoint verifies client certificates. If there are any, each client
 // needs a certificate.
-func (e *endpoint) authorities() []string { return e.tls.words("ca_certificates") }
+func (e *endpoint) clientCAFiles() []string { return e.tls.stringList("ca_certificates") }
 
 // rank scores an endpoint as the model for the WampCluster's single listener. The most widely reachable endpoint wins. Ties
 // go to one that accepts WAMP clients, then to client certificates, then to TLS.
 func (e *endpoint) rank() int {
-	rank := int(e.reach)
-	for _, has := range []bool{!e.httpOnly, len(e.authorities()) > 0, e.tls != nil} {
+	rank := int(e.exposure)
+	for _, has := range []bool{!e.httpOnly, len(e.clientCAFiles()) > 0, e.tls != nil} {
 		if rank *= 2; has {
 			rank++
 		}
@@ -72,9 +72,9 @@ func (l *listener) chosen() *endpoint {
 
 // isMoreOpenThan reports whether the new listener accepts connections that e did not. If so, the credentials and access
 // rights of e must not be carried over.
-func (l *listener) exposes(e *endpoint) bool {
+func (l *listener) isMoreOpenThan(e *endpoint) bool {
 	chosen := l.chosen()
-	return e.reach < chosen.reach || len(e.authorities()) > 0 && !slices.Equal(e.authorities(), chosen.authorities())
+	return e.exposure < chosen.exposure || len(e.clientCAFiles()) > 0 && !slices.Equal(e.clientCAFiles(), chosen.clientCAFiles())
 }
 
 // setPort sets the listener's port number. If the chosen endpoint was not public, it also restricts the port with a
@@ -97,10 +97,10 @@ func (l *listener) setPort(o *output, chosen *endpoint) {
 		}
 	}
 	if len(others) > 0 {
-		o.top.note("spec.listener.port", "Clients of port %s connect here too.", strings.Join(others, ", "))
+		o.clusterDoc.note("spec.listener.port", "Clients of port %s connect here too.", strings.Join(others, ", "))
 		o.hint("there is one port now: clients of port %s have to change their address", strings.Join(others, ", "))
 	}
-	if chosen.reach != reachPublic {
+	if chosen.exposure != exposurePublic {
 		o.restrictPort("The router listened only on a local or private address.")
 	}
 }
@@ -128,13 +128,13 @@ func (l *listener) setTLS(o *output, chosen *endpoint, certificate, key string) 
 	if some(func(e *endpoint) bool { return e.tls == nil }) {
 		o.warn("spec.listener.tls", "All clients need TLS here.")
 	}
-	o.certificate(chosen.tls.word(certificate), chosen.tls.word(key), chosen.tls.words("chain_certificates"))
-	if len(chosen.authorities()) == 0 {
+	o.enableTLS(chosen.tls.stringField(certificate), chosen.tls.stringField(key), chosen.tls.stringList("chain_certificates"))
+	if len(chosen.clientCAFiles()) == 0 {
 		return
 	}
-	o.authorities(chosen.authorities())
+	o.setClientCA(chosen.clientCAFiles())
 	o.cluster.Spec.Listener.TLS.ClientAuth = v1alpha1.ClientAuthRequire
-	if some(func(e *endpoint) bool { return !slices.Equal(e.authorities(), chosen.authorities()) }) {
+	if some(func(e *endpoint) bool { return !slices.Equal(e.clientCAFiles(), chosen.clientCAFiles()) }) {
 		o.warn("spec.listener.tls", "All clients need a certificate here, as on port %d. Without clientAuth: Require, the log-ins of that port would work without one.", chosen.port)
 	}
 }

@@ -23,7 +23,7 @@ func parse(name string, content []byte) (*value, error) {
 	}
 	format := "YAML"
 	if looksLikeJSON(text) {
-		text, format = plainJSON(text), "JSON"
+		text, format = jsonAsYAML(text), "JSON"
 	}
 	node, err := config.ParseYAML(name, text)
 	if err != nil {
@@ -77,13 +77,13 @@ func decode(content []byte) ([]byte, error) {
 
 // looksLikeJSON reports whether the first character after white space and comments begins an object or a list.
 func looksLikeJSON(text []byte) bool {
-	rest := bytes.TrimSpace(plainJSON(text))
+	rest := bytes.TrimSpace(jsonAsYAML(text))
 	return len(rest) > 0 && (rest[0] == '{' || rest[0] == '[')
 }
 
 // jsonAsYAML prepares JSON for the YAML parser. It replaces comments and tabs with spaces, which preserves line and column
 // numbers, and rewrites surrogate pairs as YAML escapes. The parser already accepts the other common extensions of JSON.
-func plainJSON(text []byte) []byte {
+func jsonAsYAML(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for i := 0; i < len(text); {
 		switch c := text[i]; {

@@ -30,23 +30,23 @@ type value struct {
 	items   []*value
 	read    map[string]bool
 	ignored bool     // true if unread fields below it are not reported
-	wrong   *[]error // validation errors, shared by all values of the file
+	errs    *[]error // validation errors, shared by all values of the file
 	file    string
 }
 
 // builder converts a tree of YAML nodes to a tree of values, expanding aliases and merge keys.
 type builder struct {
-	name   string
-	values int
-	err    error
-	wrong  []error
+	name           string
+	values         int
+	err            error
+	validationErrs []error
 }
 
 func (b *builder) value(n *yaml.Node, path string, depth int) *value {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
-	v := &value{path: path, line: n.Line, kind: n.Kind, tag: n.Tag, text: n.Value, wrong: &b.wrong, file: b.name}
+	v := &value{path: path, line: n.Line, kind: n.Kind, tag: n.Tag, text: n.Value, errs: &b.validationErrs, file: b.name}
 	if b.values++; b.values > maxValues || depth > maxDepth {
 		b.err = fmt.Errorf("%s:%d: the file has too many values, or too many inside one another", b.name, n.Line)
 	}
@@ -93,7 +93,7 @@ func (b *builder) merge(v *value, from *yaml.Node, depth int) {
 }
 
 // field returns the named field and marks it as read. It returns nil if the field is missing or null.
-func (v *value) at(name string) *value {
+func (v *value) field(name string) *value {
 	if v == nil || v.fields[name] == nil {
 		return nil
 	}
@@ -122,16 +122,16 @@ func (v *value) expect(kind yaml.Kind, what string) *value {
 	if v == nil || v.kind == kind {
 		return v
 	}
-	*v.wrong = append(*v.wrong, fmt.Errorf("%s:%d: %s has to be %s", v.file, v.line, v.path, what))
+	*v.errs = append(*v.errs, fmt.Errorf("%s:%d: %s has to be %s", v.file, v.line, v.path, what))
 	return nil
 }
 
 func (v *value) object(name string) *value {
-	return v.at(name).expect(yaml.MappingNode, "an object")
+	return v.field(name).expect(yaml.MappingNode, "an object")
 }
 
 func (v *value) list(name string) []*value {
-	if list := v.at(name).expect(yaml.SequenceNode, "a list"); list != nil {
+	if list := v.field(name).expect(yaml.SequenceNode, "a list"); list != nil {
 		return list.items
 	}
 	return nil
@@ -148,7 +148,7 @@ func (v *value) objects(name string) (all []*value) {
 }
 
 // objectFields returns the names and values of v's fields, which must be objects, in the order of the file.
-func (v *value) each() (names []string, objects []*value) {
+func (v *value) objectFields() (names []string, objects []*value) {
 	if v == nil {
 		return nil, nil
 	}
@@ -161,8 +161,8 @@ func (v *value) each() (names []string, objects []*value) {
 }
 
 // stringField returns the text of the named scalar field, or "" if it is missing.
-func (v *value) word(name string) string {
-	if text := v.at(name).expect(yaml.ScalarNode, "a text"); text != nil {
+func (v *value) stringField(name string) string {
+	if text := v.field(name).expect(yaml.ScalarNode, "a text"); text != nil {
 		return text.text
 	}
 	return ""
@@ -170,16 +170,16 @@ func (v *value) word(name string) string {
 
 // required returns the named string field, and records an error if it is missing or empty.
 func (v *value) required(name string) string {
-	text := v.word(name)
+	text := v.stringField(name)
 	if v != nil && text == "" {
-		*v.wrong = append(*v.wrong, fmt.Errorf("%s:%d: %s has no %s", v.file, v.line, v.path, name))
+		*v.errs = append(*v.errs, fmt.Errorf("%s:%d: %s has no %s", v.file, v.line, v.path, name))
 	}
 	return text
 }
 
 // stringList returns the strings in the named list field. A single string is accepted in place of a list.
-func (v *value) words(name string) (all []string) {
-	field := v.at(name)
+func (v *value) stringList(name string) (all []string) {
+	field := v.field(name)
 	if field != nil && field.kind == yaml.ScalarNode && field.text != "" {
 		return []string{field.text}
 	}
@@ -193,21 +193,21 @@ func (v *value) words(name string) (all []string) {
 
 // number returns the named numeric field, and false if it is missing or invalid.
 func (v *value) number(name string) (float64, bool) {
-	text := v.at(name).expect(yaml.ScalarNode, "a number")
+	text := v.field(name).expect(yaml.ScalarNode, "a number")
 	if text == nil {
 		return 0, false
 	}
 	n, err := strconv.ParseFloat(text.text, 64)
 	if err != nil || n != n {
-		*v.wrong = append(*v.wrong, fmt.Errorf("%s:%d: %s has to be a number", v.file, text.line, text.path))
+		*v.errs = append(*v.errs, fmt.Errorf("%s:%d: %s has to be a number", v.file, text.line, text.path))
 		return 0, false
 	}
 	return n, true
 }
 
 // isTrue reports whether the named field is true. Crossbar.io reads YAML 1.1, where "yes" and "on" are true as well.
-func (v *value) yes(name string) bool {
-	switch strings.ToLower(v.word(name)) {
+func (v *value) isTrue(name string) bool {
+	switch strings.ToLower(v.stringField(name)) {
 	case "true", "yes", "on":
 		return true
 	}
@@ -215,13 +215,13 @@ func (v *value) yes(name string) bool {
 }
 
 // isFalse reports whether the named field is set and not true.
-func (v *value) no(name string) bool { return v.at(name) != nil && !v.yes(name) }
+func (v *value) isFalse(name string) bool { return v.field(name) != nil && !v.isTrue(name) }
 
 // match returns the field "match", and records an error if it is not a known match policy.
 func (v *value) match() string {
-	text := v.word("match")
+	text := v.stringField("match")
 	if !slices.Contains([]string{"", "exact", "prefix", "wildcard"}, text) {
-		*v.wrong = append(*v.wrong, fmt.Errorf("%s:%d: %s.match has to be exact, prefix or wildcard", v.file, v.at("match").line, v.path))
+		*v.errs = append(*v.errs, fmt.Errorf("%s:%d: %s.match has to be exact, prefix or wildcard", v.file, v.field("match").line, v.path))
 	}
 	return text
 }
@@ -235,16 +235,16 @@ func (v *value) equal(other *value) bool {
 }
 
 // unreadRecursive returns the sorted names of the fields in v and its descendants that were neither read nor skipped.
-func (v *value) rest() (names []string) {
+func (v *value) unreadRecursive() (names []string) {
 	if v == nil || v.ignored {
 		return nil
 	}
 	for _, item := range v.items {
-		names = append(names, item.rest()...)
+		names = append(names, item.unreadRecursive()...)
 	}
 	for _, name := range v.names {
 		if v.read[name] {
-			names = append(names, v.fields[name].rest()...)
+			names = append(names, v.fields[name].unreadRecursive()...)
 		} else if field := v.fields[name]; field.kind != yaml.ScalarNode || field.text != "" {
 			names = append(names, name)
 		}
@@ -266,9 +266,9 @@ func (v *value) unread(known ...string) (names []string) {
 }
 
 // err joins the distinct validation errors that were recorded while reading the file, or returns nil.
-func (v *value) failed() error {
+func (v *value) err() error {
 	var errs []error
-	for _, err := range *v.wrong {
+	for _, err := range *v.errs {
 		if !slices.ContainsFunc(errs, func(other error) bool { return other.Error() == err.Error() }) {
 			errs = append(errs, err)
 		}

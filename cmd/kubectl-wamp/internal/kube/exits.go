@@ -14,8 +14,8 @@ import (
 func explainExits(c *routers.Cluster) {
 	for i := range c.Pods {
 		pod := &c.Pods[i]
-		if exit := describeExit(pod); exit != "" && c.Trouble[pod.Name] != "" {
-			c.Trouble[pod.Name] = fmt.Sprintf("the container %s: see kubectl logs -n %s %s", exit, pod.Namespace, pod.Name)
+		if exit := describeExit(pod); exit != "" && c.Errors[pod.Name] != "" {
+			c.Errors[pod.Name] = fmt.Sprintf("the container %s: see kubectl logs -n %s %s", exit, pod.Namespace, pod.Name)
 		}
 	}
 }

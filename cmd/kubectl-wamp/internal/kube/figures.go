@@ -13,7 +13,7 @@ import (
 )
 
 // StatsReader repeatedly fetches call statistics from a cluster's routers, and reuses its port forwards.
-type Figures struct {
+type StatsReader struct {
 	source  *Source
 	name    types.NamespacedName
 	token   string
@@ -21,18 +21,18 @@ type Figures struct {
 }
 
 // NewStatsReader returns a StatsReader for the routers of c. The caller must close it.
-func (s *Source) Figures(ctx context.Context, c *routers.Cluster) (*Figures, error) {
+func (s *Source) NewStatsReader(ctx context.Context, c *routers.Cluster) (*StatsReader, error) {
 	name := client.ObjectKeyFromObject(&c.Object)
 	token, err := s.Token(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	return &Figures{source: s, name: name, token: token, readers: routers.Readers{}}, nil
+	return &StatsReader{source: s, name: name, token: token, readers: routers.Readers{}}, nil
 }
 
 // Read fetches each running pod's call statistics: for all declared procedures if of is nil, or else for that procedure and
 // its callees. The second result maps each pod that did not respond to its error.
-func (f *Figures) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string, error) {
+func (f *StatsReader) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string, error) {
 	pods, err := f.source.Pods(ctx, f.name)
 	if err != nil {
 		return nil, nil, err
@@ -51,12 +51,12 @@ func (f *Figures) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[stri
 	}
 	f.readers.Close() // only the readers of pods that no longer run are left
 	f.readers = running
-	answers, trouble := running.Figures(ctx, of)
-	return answers, trouble, nil
+	answers, failures := running.Figures(ctx, of)
+	return answers, failures, nil
 }
 
 // Readers returns the admin port clients of the pods that were running at the last call of Read.
-func (f *Figures) Readers() routers.Readers { return f.readers }
+func (f *StatsReader) Readers() routers.Readers { return f.readers }
 
 // Close closes the port forwards.
-func (f *Figures) Close() { f.readers.Close() }
+func (f *StatsReader) Close() { f.readers.Close() }

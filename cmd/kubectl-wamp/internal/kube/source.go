@@ -39,38 +39,38 @@ type Source struct {
 // ReadCluster reads a WampCluster, its related resources and its routers' reports, without undeclared procedures. An
 // unreadable admin token, forbidden other namespaces and routers that do not respond are recorded in the result. Other
 // failures of API requests are returned as errors, as is a missing WampCluster.
-func (s *Source) Look(ctx context.Context, name types.NamespacedName) (*routers.Cluster, error) {
-	return s.LookAt(ctx, name, view.Selection{})
+func (s *Source) ReadCluster(ctx context.Context, name types.NamespacedName) (*routers.Cluster, error) {
+	return s.ReadClusterWith(ctx, name, view.Selection{})
 }
 
 // ReadClusterWith is like ReadCluster, but also reads the undeclared procedures that match selection.
-func (s *Source) LookAt(ctx context.Context, name types.NamespacedName, selection view.Selection) (*routers.Cluster, error) {
-	c, err := s.Outline(ctx, name)
+func (s *Source) ReadClusterWith(ctx context.Context, name types.NamespacedName, selection view.Selection) (*routers.Cluster, error) {
+	c, err := s.Discover(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.Attach(ctx, c); err != nil {
+	if err := s.ReadDeclarations(ctx, c); err != nil {
 		return nil, err
 	}
 	token, err := s.Token(ctx, name)
 	if err != nil {
-		c.Silence = err.Error()
+		c.QueryError = err.Error()
 		return c, nil
 	}
 	readers := s.readers(c.Pods, token)
 	defer readers.Close()
-	readers.Look(ctx, c, selection)
+	readers.ReadCluster(ctx, c, selection)
 	explainExits(c)
 	return c, nil
 }
 
 // Discover reads a WampCluster and its router pods from the API server. It does not contact the routers.
-func (s *Source) Outline(ctx context.Context, name types.NamespacedName) (*routers.Cluster, error) {
+func (s *Source) Discover(ctx context.Context, name types.NamespacedName) (*routers.Cluster, error) {
 	object, err := s.Get(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	c := &routers.Cluster{Object: *object, Renewed: s.Unattended(ctx, name.Namespace)}
+	c := &routers.Cluster{Object: *object, OperatorLastSeen: s.OperatorLastSeen(ctx, name.Namespace)}
 	c.Pods, err = s.Pods(ctx, name)
 	return c, err
 }
@@ -78,7 +78,7 @@ func (s *Source) Outline(ctx context.Context, name types.NamespacedName) (*route
 // OperatorLastSeen returns the last renewal time of the operator's Lease in a namespace, if that Lease has expired. It
 // returns the zero time if an operator is active, if the user may not read the Lease, or if the operator's release creates
 // none.
-func (s *Source) Unattended(ctx context.Context, namespace string) time.Time {
+func (s *Source) OperatorLastSeen(ctx context.Context, namespace string) time.Time {
 	lease := &coordinationv1.Lease{}
 	err := s.Client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: ownership.LeaseName}, lease)
 	if err != nil || lease.Spec.RenewTime == nil {
@@ -103,7 +103,7 @@ func (s *Source) now() time.Time {
 func (s *Source) Get(ctx context.Context, name types.NamespacedName) (*v1alpha1.WampCluster, error) {
 	c := &v1alpha1.WampCluster{}
 	if err := s.Client.Get(ctx, name, c); err != nil {
-		return nil, s.notThere(ctx, name, err)
+		return nil, s.explainNotFound(ctx, name, err)
 	}
 	return c, nil
 }
@@ -147,16 +147,16 @@ func (s *Source) readers(pods []corev1.Pod, token string) routers.Readers {
 // Reader returns a client for a pod's admin port. The caller must close it.
 func (s *Source) Reader(namespace, pod, token string) *routers.Reader {
 	return routers.NewReader(routers.Port{
-		Dial:     func(ctx context.Context) (net.Conn, error) { return s.Dial(ctx, namespace, pod, resource.PortAdmin) },
-		URL:      "http://localhost", // a forwarded port ends at the loopback address of the pod
-		Token:    func() string { return token },
-		Rejected: "the router rejected the token: the Secret does not match the one of the router",
+		Dial:                func(ctx context.Context) (net.Conn, error) { return s.Dial(ctx, namespace, pod, resource.PortAdmin) },
+		URL:                 "http://localhost", // a forwarded port ends at the loopback address of the pod
+		Token:               func() string { return token },
+		UnauthorizedMessage: "the router rejected the token: the Secret does not match the one of the router",
 	})
 }
 
 // ReadDeclarations reads into c the WampRealms, WampProcedures and WampServices that refer to the cluster. It searches all
 // namespaces or, if that is forbidden, only the cluster's namespace.
-func (s *Source) Attach(ctx context.Context, c *routers.Cluster) error {
+func (s *Source) ReadDeclarations(ctx context.Context, c *routers.Cluster) error {
 	var realms v1alpha1.WampRealmList
 	var procedures v1alpha1.WampProcedureList
 	var services v1alpha1.WampServiceList
@@ -164,7 +164,7 @@ func (s *Source) Attach(ctx context.Context, c *routers.Cluster) error {
 		err := s.Client.List(ctx, list)
 		if apierrors.IsForbidden(err) {
 			if from := c.Object.Spec.AllowedNamespaces.From; list != &services && from != "" && from != v1alpha1.NamespacesFromSame {
-				c.Partial = fmt.Sprintf("WampRealms and WampProcedures of other namespaces than %s may be missing: listing them is forbidden", c.Object.Namespace)
+				c.IncompleteReason = fmt.Sprintf("WampRealms and WampProcedures of other namespaces than %s may be missing: listing them is forbidden", c.Object.Namespace)
 			}
 			err = s.Client.List(ctx, list, client.InNamespace(c.Object.Namespace))
 		}
@@ -195,7 +195,7 @@ func (s *Source) Attach(ctx context.Context, c *routers.Cluster) error {
 
 // explainNotFound replaces a NotFound error with an error that lists the WampClusters in the namespace. It returns other
 // errors unchanged.
-func (s *Source) notThere(ctx context.Context, name types.NamespacedName, err error) error {
+func (s *Source) explainNotFound(ctx context.Context, name types.NamespacedName, err error) error {
 	if !apierrors.IsNotFound(err) {
 		return err
 	}

@@ -120,7 +120,7 @@ func TestLook(t *testing.T) {
 			Spec: v1alpha1.WampProcedureSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}}},
 	)
 	// A router that says nothing of itself is one that does not answer.
-	c, err := s.Look(t.Context(), demo)
+	c, err := s.ReadCluster(t.Context(), demo)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,11 +134,11 @@ func TestLook(t *testing.T) {
 	if len(c.States) != 2 || c.States["demo-0"] == nil || c.States["demo-1"] == nil || len(c.Links) != 1 || c.Links["demo-0"] == nil {
 		t.Errorf("heard %v, links of %v", c.States, c.Links)
 	}
-	if len(c.Trouble) != 2 || !strings.Contains(c.Trouble["demo-2"], "connection refused") || c.Trouble["demo-10"] == "" || c.Silence != "" {
-		t.Errorf("trouble %v, silence %q", c.Trouble, c.Silence)
+	if len(c.Errors) != 2 || !strings.Contains(c.Errors["demo-2"], "connection refused") || c.Errors["demo-10"] == "" || c.QueryError != "" {
+		t.Errorf("trouble %v, silence %q", c.Errors, c.QueryError)
 	}
-	if len(c.Realms) != 1 || len(c.Procedures) != 0 || c.Partial != "" {
-		t.Errorf("realms %v, procedures %v, partial %q", c.Realms, c.Procedures, c.Partial)
+	if len(c.Realms) != 1 || len(c.Procedures) != 0 || c.IncompleteReason != "" {
+		t.Errorf("realms %v, procedures %v, partial %q", c.Realms, c.Procedures, c.IncompleteReason)
 	}
 	readers, err := s.Readers(t.Context(), c)
 	if err != nil {
@@ -156,9 +156,9 @@ func TestListsAreReadAgain(t *testing.T) {
 	const looks = 3
 	for settles, agree := range map[int32]bool{2: true, 3: true, 9: false} {
 		routers := map[string]*router{"demo-0": {state: state("demo-0", "a"), settles: settles}, "demo-1": {state: state("demo-1", "b"), settles: settles}}
-		c, err := source(t, routers, interceptor.Funcs{}).Look(t.Context(), demo)
-		if err != nil || c.Agree() != agree {
-			t.Errorf("settled at the look %d: %v, %v", settles, c.Agree(), err)
+		c, err := source(t, routers, interceptor.Funcs{}).ReadCluster(t.Context(), demo)
+		if err != nil || c.CalleeListsAgree() != agree {
+			t.Errorf("settled at the look %d: %v, %v", settles, c.CalleeListsAgree(), err)
 		}
 		if n := routers["demo-0"].asked.Load(); n != min(settles, looks) {
 			t.Errorf("settled at the look %d: looked %d times", settles, n)
@@ -192,15 +192,15 @@ func TestFewRights(t *testing.T) {
 			return c.List(ctx, list, opts...)
 		},
 	}
-	c, err := source(t, map[string]*router{"demo-0": {state: state("demo-0", "a")}}, intercept, all).Look(t.Context(), demo)
+	c, err := source(t, map[string]*router{"demo-0": {state: state("demo-0", "a")}}, intercept, all).ReadCluster(t.Context(), demo)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(c.States) != 0 || !strings.Contains(c.Silence, "reading the Secret shop/demo-admin") {
-		t.Errorf("silence %q, states %v", c.Silence, c.States)
+	if len(c.States) != 0 || !strings.Contains(c.QueryError, "reading the Secret shop/demo-admin") {
+		t.Errorf("silence %q, states %v", c.QueryError, c.States)
 	}
-	if len(c.Procedures) != 1 || !strings.Contains(c.Partial, "of other namespaces than shop") {
-		t.Errorf("procedures %v, partial %q", c.Procedures, c.Partial)
+	if len(c.Procedures) != 1 || !strings.Contains(c.IncompleteReason, "of other namespaces than shop") {
+		t.Errorf("procedures %v, partial %q", c.Procedures, c.IncompleteReason)
 	}
 }
 
@@ -215,9 +215,9 @@ func TestTokenThatIsRefused(t *testing.T) {
 			return err
 		},
 	})
-	c, err := s.Look(t.Context(), demo)
-	if err != nil || !strings.Contains(c.Trouble["demo-0"], "rejected the token") {
-		t.Errorf("%v, %v", c.Trouble, err)
+	c, err := s.ReadCluster(t.Context(), demo)
+	if err != nil || !strings.Contains(c.Errors["demo-0"], "rejected the token") {
+		t.Errorf("%v, %v", c.Errors, err)
 	}
 }
 
@@ -228,7 +228,7 @@ func TestNoSuchCluster(t *testing.T) {
 		{Namespace: "shop", Name: "dmo"}:  "it has: demo",
 		{Namespace: "other", Name: "dmo"}: "choose another namespace with -n",
 	} {
-		if _, err := s.Look(t.Context(), name); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := s.ReadCluster(t.Context(), name); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -250,11 +250,11 @@ func TestCrashIsTheReasonForSilence(t *testing.T) {
 		if err := s.Client.Status().Update(t.Context(), &pods[0]); err != nil {
 			t.Fatal(err)
 		}
-		c, err := s.Look(t.Context(), demo)
+		c, err := s.ReadCluster(t.Context(), demo)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := c.Trouble["demo-0"]; !strings.Contains(got, want) {
+		if got := c.Errors["demo-0"]; !strings.Contains(got, want) {
 			t.Errorf("the reason is %q, want %q", got, want)
 		}
 	}

@@ -109,24 +109,24 @@ func open(connection httpstream.Connection, to addr, port int) (net.Conn, error)
 	headers.Set(corev1.StreamType, corev1.StreamTypeError)
 	headers.Set(corev1.PortHeader, strconv.Itoa(port))
 	headers.Set(corev1.PortForwardRequestIDHeader, "0")
-	complaints, err := connection.CreateStream(headers)
+	errorStream, err := connection.CreateStream(headers)
 	if err != nil {
 		return nil, err
 	}
 	// Close the writing side: the client only reads from the error stream.
-	_ = complaints.Close()
+	_ = errorStream.Close()
 	headers.Set(corev1.StreamType, corev1.StreamTypeData)
 	data, err := connection.CreateStream(headers)
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{Stream: data, connection: connection, to: to, complaint: make(chan error, 1)}
+	c := &conn{Stream: data, connection: connection, to: to, kubeletErr: make(chan error, 1)}
 	go func() {
-		text, _ := io.ReadAll(io.LimitReader(complaints, 4096))
-		if said := strings.TrimSpace(string(text)); said != "" {
-			c.complaint <- errors.New(said)
+		text, _ := io.ReadAll(io.LimitReader(errorStream, 4096))
+		if reason := strings.TrimSpace(string(text)); reason != "" {
+			c.kubeletErr <- errors.New(reason)
 		}
-		close(c.complaint)
+		close(c.kubeletErr)
 	}()
 	return c, nil
 }
@@ -136,21 +136,21 @@ type conn struct {
 	httpstream.Stream
 	connection httpstream.Connection
 	to         addr
-	complaint  chan error // receives the kubelet's error, if it sends one
+	kubeletErr chan error // receives the kubelet's error, if it sends one
 }
 
 // kubeletErrWait is how long Read waits for the kubelet's error message after the data stream has ended.
-const complaintWait = 500 * time.Millisecond
+const kubeletErrWait = 500 * time.Millisecond
 
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Stream.Read(p)
 	if err != nil && n == 0 {
 		select {
-		case said := <-c.complaint:
-			if said != nil {
-				return 0, said
+		case reason := <-c.kubeletErr:
+			if reason != nil {
+				return 0, reason
 			}
-		case <-time.After(complaintWait):
+		case <-time.After(kubeletErrWait):
 		}
 	}
 	return n, err

@@ -112,7 +112,7 @@ func (x *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList, 
 func (x *Router) offerToAddressee(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
 	r.credited = r.creditFrom == e
 	if !r.credited {
-		why := x.obstacle(p, v, e, r)
+		why := x.skipReason(p, v, e, r)
 		if why != 0 {
 			return why
 		}

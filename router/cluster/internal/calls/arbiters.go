@@ -41,8 +41,8 @@ type arbiter struct {
 	waiting.Arbiter[*registry.Member]
 	// backingOff is true if the callee has refused a call although it appeared to have capacity. The arbiter then grants no
 	// credits until the callee reports free capacity, or until the next poll.
-	resting bool
-	removed bool
+	backingOff bool
+	removed    bool
 	// instance is the instanceConcurrency limit that this registration shares with others. It is nil without such a limit,
 	// and once the arbiter is removed.
 	instance *instance
@@ -179,7 +179,7 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 		return cmp.Or(lacks, why)
 	}
 	why = x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
-	a.resting = a.resting || why != 0 && lacks == 0
+	a.backingOff = a.backingOff || why != 0 && lacks == 0
 	if why == 0 && a.instance != nil {
 		a.instance.Served(a)
 	}
@@ -188,17 +188,17 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 
 // sendCreditRequest asks the router at for capacity at its callee key. If that router is this one, it returns the credit
 // directly.
-func (x *Router) sendTicket(via *backlog.Via, at *registry.Member, key calleeKey, t waiting.Ticket) waiting.Credit {
+func (x *Router) sendCreditRequest(via *backlog.Via, at *registry.Member, key calleeKey, t waiting.CreditRequest) waiting.Credit {
 	if at == x.self {
 		return x.askArbiter(via, key, at, t)
 	}
-	peer.Send(at, via, wire.Ticket{Procedure: wire.Procedure{ID: key.procedure}, Callee: key.stamp, Ticket: t})
+	peer.Send(at, via, wire.CreditRequest{Procedure: wire.Procedure{ID: key.procedure}, Callee: key.stamp, Request: t})
 	return waiting.Credit{}
 }
 
 // askArbiter passes a credit request of the router from to the arbiter of the local callee key. It returns any credit that
 // the arbiter then grants to this router.
-func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Member, t waiting.Ticket) waiting.Credit {
+func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Member, t waiting.CreditRequest) waiting.Credit {
 	a := x.lockArbiter(key)
 	defer a.mu.Unlock()
 	a.Ask(from, t, x.clock.Now())
@@ -208,7 +208,7 @@ func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Memb
 // grant divides the free capacity of a's callee among the waiting routers, and sends them their credits. It returns this
 // router's own credit, which may be zero. a.mu must be held.
 func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
-	if a.instance == nil && !a.Charges() && (a.Empty() || a.resting) {
+	if a.instance == nil && !a.Charges() && (a.Empty() || a.backingOff) {
 		return own
 	}
 	room, why := x.roomAt(a)
@@ -216,7 +216,7 @@ func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
 		room, why = a.instance.lock(a, room, why)
 		defer a.instance.unlock(x, a, why)
 	}
-	if a.resting {
+	if a.backingOff {
 		return own
 	}
 	for _, g := range a.Grant(room, why, x.clock.Now()) {
@@ -235,7 +235,7 @@ func (x *Router) regrant(via *backlog.Via, a *arbiter) {
 		return
 	}
 	a.mu.Lock()
-	a.resting = false
+	a.backingOff = false
 	own := x.grant(via, a)
 	a.mu.Unlock()
 	x.useCredit(via, x.self, a.key, own)
@@ -243,9 +243,9 @@ func (x *Router) regrant(via *backlog.Via, a *arbiter) {
 
 // onCreditRequest handles another router's request for capacity at a local callee. The arbiter may then grant a credit to
 // this router too.
-func (x *Router) onTicket(via *backlog.Via, from *registry.Member, ticket wire.Ticket) {
-	key := calleeKey{ticket.Procedure.ID, ticket.Callee}
-	own := x.askArbiter(via, key, from, ticket.Ticket)
+func (x *Router) onCreditRequest(via *backlog.Via, from *registry.Member, request wire.CreditRequest) {
+	key := calleeKey{request.Procedure.ID, request.Callee}
+	own := x.askArbiter(via, key, from, request.Request)
 	x.useCredit(via, x.self, key, own)
 }
 
@@ -261,13 +261,13 @@ func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKe
 	}
 	name, ok := x.table.KeyOf(key.procedure)
 	if !ok { // no queue exists, since a queue would keep the id reserved
-		x.sendTicket(via, from, key, waiting.Ticket{})
+		x.sendCreditRequest(via, from, key, waiting.CreditRequest{})
 		return
 	}
 	queues := x.queuesOf(name.Realm)
 	queues.offer(via, func() {
 		if !queues.machine.Credit(name, key.stamp, credit) {
-			x.sendTicket(queues.via, from, key, waiting.Ticket{})
+			x.sendCreditRequest(queues.via, from, key, waiting.CreditRequest{})
 		}
 	})
 }

@@ -25,7 +25,7 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 	if c.wait == nil {
 		c.wait = &memoryWait{since: now}
 	}
-	lacks := route.lacks
+	lacks := route.memoryWaiter
 	route.holdUsed = c.wait.noteAbsence(x.resolve(&route) == nil, now)
 	if lacks == nil {
 		lacks = x.wait(route)
@@ -95,8 +95,8 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 		r.name = p.Key.URI
 	}
 	if v.Flags != 0 {
-		r.lacks = x.describeForCallees(r, p, v)
-		if r.lacks != nil {
+		r.memoryWaiter = x.describeForCallees(r, p, v)
+		if r.memoryWaiter != nil {
 			return waiting.Verdict{Reason: waiting.NoMemory}
 		}
 	}
@@ -158,9 +158,9 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 		r.group(p.Callees())
 		deal.Position = r.trafficPosition
 	}
-	r.asks = p == nil || !p.Callees().Served()
-	if r.asks {
-		x.noteQuestion(r.procedure, owner)
+	r.calleeUnknown = p == nil || !p.Callees().Served()
+	if r.calleeUnknown {
+		x.noteOwnerLookup(r.procedure, owner)
 	} else {
 		noteOwner(p, owner)
 		deal.Listed = true
@@ -182,8 +182,8 @@ func (x *Router) askOwner(r *routing) waiting.Reason {
 		if r.name == "" {
 			r.name = strings.Clone(r.uri)
 		}
-		r.lacks = x.describeForUnknownCallee(r)
-		if r.lacks != nil {
+		r.memoryWaiter = x.describeForUnknownCallee(r)
+		if r.memoryWaiter != nil {
 			return waiting.NoMemory
 		}
 		return x.sendToOwner(s, r)

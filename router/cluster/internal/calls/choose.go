@@ -62,7 +62,7 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 		if e == nil {
 			return waiting.Verdict{Reason: r.whyNone(v)}
 		}
-		why := x.obstacle(p, v, e, r)
+		why := x.skipReason(p, v, e, r)
 		if why == 0 {
 			why = send(e)
 		}
@@ -84,7 +84,7 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 }
 
 // skipReason returns why r must not be offered to the callee e, such as e being paused or known to be busy, or 0.
-func (x *Router) obstacle(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
+func (x *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
 	q := r.queue()
 	switch {
 	case q != nil && q.Blocked(e.Stamp) != 0:

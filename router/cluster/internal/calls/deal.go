@@ -90,9 +90,9 @@ func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *dealing) waiting
 				*cursor = 0
 			}
 			if e.Handle != nil {
-				return x.dealHere(p, e, r, d)
+				return x.dealLocal(p, e, r, d)
 			}
-			return x.dealAway(p, e, r, d, next, balance)
+			return x.dealRemote(p, e, r, d, next, balance)
 		})
 		if why == 0 && !r.interrupted {
 			if x.Observe != nil {
@@ -108,11 +108,11 @@ func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *dealing) waiting
 }
 
 // dealLocal delivers r to the chosen callee e, which is connected to this router, the procedure's owner.
-func (x *Router) dealHere(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing) waiting.Reason {
+func (x *Router) dealLocal(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing) waiting.Reason {
 	caller := r.caller
 	if d.origin != x.self {
 		// Keep the order: an earlier call may have been sent directly to this callee, with a credit, and been refused.
-		barred := x.bars.Check(waiting.Way{Origin: d.origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, d.call)
+		barred := x.bars.Check(waiting.OrderKey{Origin: d.origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, d.call)
 		if barred != 0 {
 			return barred
 		}
@@ -134,7 +134,7 @@ func (x *Router) dealHere(p *registry.Procedure, e *registry.Entry, r *routing, 
 // RotationMu stays held while the frame is queued on the link, for two reasons. An owner that hands over its slot locks the
 // mutex before it sends its fence frame, which must not overtake a forwarded call. And calls must arrive in the order of
 // their sequence numbers, since a load report covers all calls up to a number.
-func (x *Router) dealAway(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing, next registry.Turn, balance *balancer) waiting.Reason {
+func (x *Router) dealRemote(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing, next registry.Turn, balance *balancer) waiting.Reason {
 	if e.Member.Full() {
 		return waiting.Busy
 	}
@@ -188,14 +188,14 @@ func (x *Router) owns(procedure wamp.ID) bool {
 
 // mayDeal reports whether this router may choose the next callee in a procedure's rotation. Unlike owns, it stays true after
 // a pause of this process, as long as no other router can have declared this router lost.
-func (x *Router) deals(procedure wamp.ID) bool {
+func (x *Router) mayDeal(procedure wamp.ID) bool {
 	return x.table.DealingEpoch(&x.table.Slots[registry.SlotOf(procedure)], x.clock.Now()) != 0
 }
 
 // onDeal chooses the callee for a call of another router, as the owner of its procedure.
 func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 	deal := f.Deal()
-	way := waiting.Way{Origin: from.Hash, Procedure: uint64(deal.Procedure.ID)}
+	way := waiting.OrderKey{Origin: from.Hash, Procedure: uint64(deal.Procedure.ID)}
 	why := x.bars.Check(way, deal.Number)
 	switch {
 	case why == 0:

@@ -34,8 +34,8 @@ func (x *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin
 	if e == nil {
 		return waiting.Gone
 	}
-	toCallee := waiting.Way{Origin: origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}
-	toSession := waiting.Way{Origin: origin.Hash, Callee: uint64(e.Session)}
+	toCallee := waiting.OrderKey{Origin: origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}
+	toSession := waiting.OrderKey{Origin: origin.Hash, Callee: uint64(e.Session)}
 	why := cmp.Or(x.bars.Check(toCallee, r.number), x.bars.Check(toSession, r.number))
 	if why == 0 {
 		why = x.admit(p, e, r, origin, caller)
@@ -83,7 +83,7 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	d.Tried = r.skip.Tried
 	d.Must = r.must
 	d.Role = r.role
-	d.Reports = r.reports || v.Selection == registry.LeastBusy
+	d.Reports = r.wantsLoad || v.Selection == registry.LeastBusy
 	d.Watched = v.DetectsOutliers
 	d.calls = x
 	d.procedure = p
@@ -122,7 +122,7 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	}
 	lacks, ok := errors.AsType[NoRoom](err)
 	if ok && r.caller != nil && !r.must {
-		r.lacks = lacks.Waiter
+		r.memoryWaiter = lacks.Waiter
 		return waiting.NoMemory
 	}
 	return reasonOf(err)

@@ -102,15 +102,15 @@ func (r *routing) failure(uri, text string) *Answer {
 }
 
 func answerError(caller Caller, uri, text string) {
-	caller.Answer(&Answer{Error: uri, Payload: sentence(text)})
+	caller.Answer(&Answer{Error: uri, Payload: textPayload(text)})
 }
 
 // answerLost fails a call that a callee has or may have received, with wamp.error.canceled.
 func answerLost(caller Caller, text string) {
-	caller.Answer(&Answer{Error: wamp.ErrCanceled, Lost: true, Payload: sentence(text)})
+	caller.Answer(&Answer{Error: wamp.ErrCanceled, Lost: true, Payload: textPayload(text)})
 }
 
-func sentence(text string) wamp.Payload {
+func textPayload(text string) wamp.Payload {
 	list := msgp.AppendArrayHeader(make([]byte, 0, 1+msgp.StringPrefixSize+len(text)), 1)
 	return wamp.Payload{Format: wamp.MessagePack, Args: msgp.AppendString(list, strings.ToValidUTF8(text, "\uFFFD"))}
 }

@@ -15,7 +15,7 @@ func TestErrorTextsEqualThoseOfTheGeneralEncoders(t *testing.T) {
 		if got := quote(text); got != strconv.Quote(text) {
 			t.Errorf("%.20q is quoted as %.20s", text, got)
 		}
-		if got, want := sentence(text), wamp.MustPayload(wamp.MessagePack, []any{text}, nil); !bytes.Equal(got.Args, want.Args) {
+		if got, want := textPayload(text), wamp.MustPayload(wamp.MessagePack, []any{text}, nil); !bytes.Equal(got.Args, want.Args) {
 			t.Errorf("%.20q is encoded as %.20x, want %.20x", text, got.Args, want.Args)
 		}
 	}

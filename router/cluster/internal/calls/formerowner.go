@@ -13,7 +13,7 @@ import (
 // path have been delivered or returned.
 
 // ownerLookup records that calls of a procedure were sent to its owner because this router knew no callee.
-type question struct {
+type ownerLookup struct {
 	procedure wamp.ID
 	owner     *registry.Member
 	// old is true if no such call has been sent since the last ExpireOwnerLookups.
@@ -21,25 +21,25 @@ type question struct {
 }
 
 // noteOwnerLookup records that a call is about to be sent to owner because this router knows no callee.
-func (x *Router) noteQuestion(procedure wamp.ID, owner *registry.Member) {
-	last := &x.questions[registry.SlotOf(procedure)]
+func (x *Router) noteOwnerLookup(procedure wamp.ID, owner *registry.Member) {
+	last := &x.ownerLookups[registry.SlotOf(procedure)]
 	known := last.Load()
-	if known == nil || *known != (question{procedure: procedure, owner: owner}) {
-		last.Store(&question{procedure: procedure, owner: owner})
+	if known == nil || *known != (ownerLookup{procedure: procedure, owner: owner}) {
+		last.Store(&ownerLookup{procedure: procedure, owner: owner})
 	}
 }
 
 // ExpireOwnerLookups drops the entries of x.ownerLookups that have not been used since its previous run, so that they do not
 // keep departed members in memory. The interval between runs must be long enough for those calls to have arrived.
-func (x *Router) ForgetQuestions() {
-	for i := range x.questions {
-		last := &x.questions[i]
+func (x *Router) ExpireOwnerLookups() {
+	for i := range x.ownerLookups {
+		last := &x.ownerLookups[i]
 		switch asked := last.Load(); {
 		case asked == nil:
 		case asked.old:
 			last.CompareAndSwap(asked, nil)
 		default:
-			last.CompareAndSwap(asked, &question{procedure: asked.procedure, owner: asked.owner, old: true})
+			last.CompareAndSwap(asked, &ownerLookup{procedure: asked.procedure, owner: asked.owner, old: true})
 		}
 	}
 }
@@ -61,7 +61,7 @@ func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	if last != nil && last != p.Slot.Owner.Load() {
 		return last
 	}
-	asked := x.questions[registry.SlotOf(p.ID)].Load()
+	asked := x.ownerLookups[registry.SlotOf(p.ID)].Load()
 	if asked != nil && asked.procedure == p.ID {
 		return asked.owner
 	}
@@ -81,7 +81,7 @@ func (queues *realmQueues) TakeFormerOwner(p *registry.Procedure) *registry.Memb
 		return nil
 	}
 	p.LastOwner.CompareAndSwap(owner, nil)
-	last := &queues.x.questions[registry.SlotOf(p.ID)]
+	last := &queues.x.ownerLookups[registry.SlotOf(p.ID)]
 	asked := last.Load()
 	if asked != nil && asked.procedure == p.ID && asked.owner == owner {
 		last.CompareAndSwap(asked, nil)

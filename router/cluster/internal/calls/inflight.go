@@ -27,7 +27,7 @@ type openCall struct {
 	// killed is true if the call was canceled with mode Kill, and awaits the callee's answer.
 	killed bool
 	// calleeUnknown is true if the call was sent to the owner because this router knew no callee.
-	asks bool
+	calleeUnknown bool
 	// departure registers the call as in flight with package ordering, until it is answered. It is the zero value if the
 	// order does not matter.
 	departure ordering.SentCall
@@ -131,7 +131,7 @@ func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Membe
 	if r.flags&Progress != 0 && r.progress == nil {
 		r.progress = newProgressiveCall()
 	}
-	open := openCall{callRecord: r.in(stateInFlight), procedure: r.procedure, at: to, asks: r.asks}
+	open := openCall{callRecord: r.withState(stateInFlight), procedure: r.procedure, at: to, calleeUnknown: r.calleeUnknown}
 	if r.order != nil {
 		open.departure, request.Behind = x.ordering.Depart(&r.order.paths, to, dealt)
 	}

@@ -27,7 +27,7 @@ func (x *Router) Overtakes(origin uint64, procedure wamp.ID, stamp, call uint64)
 	if a != nil && !a.Empty() {
 		return true
 	}
-	return x.bars.Check(waiting.Way{Origin: origin, Procedure: uint64(procedure), Callee: stamp}, call) != 0
+	return x.bars.Check(waiting.OrderKey{Origin: origin, Procedure: uint64(procedure), Callee: stamp}, call) != 0
 }
 
 // Drop removes the record of a call in flight without sending a cancellation, as if that were lost.

@@ -163,7 +163,7 @@ func (in *instance) update(a *arbiter, why waiting.Reason) int {
 		in.SetRoom(shared)
 	}
 	demand := a.Demand(own)
-	if a.resting || why != 0 && why != waiting.Limit {
+	if a.backingOff || why != 0 && why != waiting.Limit {
 		demand.Wants = false // a cannot use capacity now, so reserve none for it
 	}
 	in.Update(a, demand)

@@ -30,10 +30,10 @@ func TestProcedureThatTakesNoCallKeepsNoSharedPlace(t *testing.T) {
 		"resting":      {resting: true, left: 1},
 	} {
 		in := &instance{callee: calleeWithOnePlace{}}
-		first := &arbiter{resting: test.resting}
+		first := &arbiter{backingOff: test.resting}
 		second := &arbiter{}
 		for _, a := range []*arbiter{first, second} {
-			a.Ask(&registry.Member{}, waiting.Ticket{Calls: 1}, time.Now())
+			a.Ask(&registry.Member{}, waiting.CreditRequest{Calls: 1}, time.Now())
 		}
 		in.update(first, test.why)
 		in.update(second, 0)

@@ -129,8 +129,8 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 			return
 		}
 		text := fmt.Sprintf("the call was lost: router %s, which had it, cannot be reached", m.Replica)
-		if taken.asks && taken.forwarder == nil && taken.lost == 0 && x.Settings(taken.realm, taken.name, nil).Idempotent {
-			x.answerLostQuestion(taken.callRecord, text)
+		if taken.calleeUnknown && taken.forwarder == nil && taken.lost == 0 && x.Settings(taken.realm, taken.name, nil).Idempotent {
+			x.answerLostLookup(taken.callRecord, text)
 			return
 		}
 		answerLost(taken.caller, text)
@@ -140,7 +140,7 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 // answerLostLookup fails an idempotent call that was lost at the owner, to which it went only because this router knew no
 // callee. It first waits for OrderWait, by which time any registration known to the owner has arrived here. If there is one,
 // the call is reported as lost, and otherwise as having no callee.
-func (x *Router) answerLostQuestion(c callRecord, text string) {
+func (x *Router) answerLostLookup(c callRecord, text string) {
 	x.clock.AfterFunc(waiting.OrderWait, func() {
 		p := x.Serving(c.realm, c.name)
 		if p != nil && p.Key.Match == registry.Exact {

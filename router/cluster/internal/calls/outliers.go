@@ -22,8 +22,8 @@ type CalleeHealth struct {
 	// the callee has worked since.
 	ejections int
 	// readmittedAt is when the last ejection ended. answered is true if the callee has answered a call since then.
-	back     time.Time
-	answered bool
+	readmittedAt time.Time
+	answered     bool
 	// period is incremented when an ejection ends. The outcomes of calls from an earlier period are ignored.
 	period uint32
 	// listed is true if the failure about to be recorded is an error listed in outlierDetection.errors.
@@ -111,7 +111,7 @@ func (h *CalleeHealth) fail(period uint32, d *registry.OutlierDetection, now tim
 		return 0
 	}
 	if !onProbation { // each d.Base without an ejection lowers the back-off by one step
-		h.ejections -= min(h.ejections, int(now.Sub(h.back)/d.Base))
+		h.ejections -= min(h.ejections, int(now.Sub(h.readmittedAt)/d.Base))
 	}
 	pause := d.Base
 	for range h.ejections {
@@ -129,7 +129,7 @@ func (h *CalleeHealth) readmit(now time.Time) {
 	defer h.mu.Unlock()
 	h.ejected = false
 	h.answered = false
-	h.back = now
+	h.readmittedAt = now
 	h.period++
 	h.unlisted = 0
 	h.unavailable = false

@@ -31,7 +31,7 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
 	r.via = queues.via
 	r.creditFrom = creditFrom
 	r.credited = creditFrom != nil
-	r.asks = false
+	r.calleeUnknown = false
 	if r.timeout > 0 {
 		r.timeout = cmp.Or(r.dealerCall().TimeoutLeft(), r.timeout)
 	}

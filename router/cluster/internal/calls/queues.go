@@ -194,10 +194,10 @@ func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	r.wait.Size = r.size()
 	// Reset the fields left over from an earlier attempt.
 	r.number = 0
-	r.asks = false
+	r.calleeUnknown = false
 	r.behind = ""
 	r.role = nil
-	r.lacks = nil
+	r.memoryWaiter = nil
 	return &r.wait.Call
 }
 
@@ -206,15 +206,15 @@ func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 func (queues *realmQueues) keep(r *routing) Waiter {
 	queues.machine.Step()
 	if r.state != stateQueued {
-		return r.lacks
+		return r.memoryWaiter
 	}
 	lacks := r.own()
 	if lacks != nil {
 		queues.machine.Remove(&r.wait.Call)
 		return lacks
 	}
-	if queues.x.Displaced != nil {
-		queues.x.Displaced(r.caller)
+	if queues.x.OnQueued != nil {
+		queues.x.OnQueued(r.caller)
 	}
 	r.wait.cancelNumber = queues.x.last.Add(1)
 	queues.x.queued.byNumber.Set(r.wait.cancelNumber, r.wait)
@@ -313,8 +313,8 @@ func (queues *realmQueues) Calling(callee *registry.Entry) bool {
 }
 
 // Ask implements waiting.Router.
-func (queues *realmQueues) Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t waiting.Ticket) waiting.Credit {
-	return queues.x.sendTicket(queues.via, at, calleeKey{procedure, stamp}, t)
+func (queues *realmQueues) Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t waiting.CreditRequest) waiting.Credit {
+	return queues.x.sendCreditRequest(queues.via, at, calleeKey{procedure, stamp}, t)
 }
 
 // LastSent implements waiting.Router.

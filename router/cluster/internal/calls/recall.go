@@ -45,7 +45,7 @@ func (x *Router) onRecall(via *backlog.Via, from *registry.Member, recall wire.R
 	if from.Hash == recall.Origin {
 		answer.Through = x.self.Hash
 	}
-	if !x.deals(recall.Procedure.ID) {
+	if !x.mayDeal(recall.Procedure.ID) {
 		answer.Reason = waiting.NotOwner
 	}
 	origin := x.table.Member(recall.Origin)
@@ -69,7 +69,7 @@ func (x *Router) onRecalled(via *backlog.Via, answer wire.Recalled) {
 
 // raiseBar makes this router refuse the calls that follow the refused call number on the same path, so that they do not
 // overtake it.
-func (x *Router) raiseBar(way waiting.Way, procedure wamp.ID, number uint64, why waiting.Reason) {
+func (x *Router) raiseBar(way waiting.OrderKey, procedure wamp.ID, number uint64, why waiting.Reason) {
 	if x.bars.Raise(way, uint64(procedure), number, why, x.clock.Now()) {
 		x.expireBars()
 	}

@@ -41,8 +41,8 @@ func (x *Router) Receive(from *registry.Member, f *wire.Frame) {
 		x.onOver(from, f.Over())
 	case wire.KindLoad:
 		x.onLoad(from, f.Load())
-	case wire.KindTicket:
-		x.onTicket(f.Via, from, f.Ticket())
+	case wire.KindCreditRequest:
+		x.onCreditRequest(f.Via, from, f.CreditRequest())
 	case wire.KindCredit:
 		x.onCredit(f.Via, from, f.Credit())
 	case wire.KindRecall:

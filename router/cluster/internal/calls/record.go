@@ -146,7 +146,7 @@ func (c *Call) CopyForRetry(to *Call) {
 }
 
 // withState returns a copy of the record with the given state.
-func (c *callRecord) in(state callState) callRecord {
+func (c *callRecord) withState(state callState) callRecord {
 	next := *c
 	next.state = state
 	return next

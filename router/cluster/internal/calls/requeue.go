@@ -29,7 +29,7 @@ func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
 	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil
 	// The call went to the owner because this router knew no callee. Now there is a callee or a new owner, which later calls
 	// of the session may have reached. Unless the call has hold time left, it fails instead of arriving out of order.
-	overtaken := r.asks && refusal.Followed && (x.resolve(r) != nil || x.ownerDiffers(r.procedure, refusal.From))
+	overtaken := r.calleeUnknown && refusal.Followed && (x.resolve(r) != nil || x.ownerDiffers(r.procedure, refusal.From))
 	switch {
 	case (noCallee || overtaken) && !x.mayHold(r):
 		x.failNoProcedure(r)
@@ -69,7 +69,7 @@ func (x *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire
 func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *wire.Refused, c *openCall) {
 	var r routing
 	r.fromRequest(x, via, &refused.Request, refused.Key)
-	r.callRecord = c.in(stateRouted)
+	r.callRecord = c.withState(stateRouted)
 	r.uri = cmp.Or(r.uri, c.name)
 	r.must = true
 	refusal := waiting.Refusal{From: from, Callee: refused.Callee, Reason: refused.Reason}
@@ -82,7 +82,7 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 			x.failNoProcedure(&r)
 			return
 		}
-		r.asks = c.asks
+		r.calleeUnknown = c.calleeUnknown
 		refusal.Followed = c.followed()
 	case waiting.Unavailable: // the callee declined this call only; later calls are not refused
 		r.skip.Tried = append(r.skip.Tried, refused.Callee)
@@ -131,7 +131,7 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 		return
 	}
 	route := &routing{
-		callRecord: d.record.in(stateRouted),
+		callRecord: d.record.withState(stateRouted),
 		callMemory: callMemory{must: true},
 		procedure:  d.Registration,
 		number:     d.number,

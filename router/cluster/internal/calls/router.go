@@ -38,7 +38,7 @@ type Router struct {
 	sending sendLocks
 	// ownerLookups holds, for each slot, the last procedure whose call was sent to the owner for lack of a known callee; see
 	// formerowner.go.
-	questions [registry.SlotCount]atomic.Pointer[question]
+	ownerLookups [registry.SlotCount]atomic.Pointer[ownerLookup]
 
 	// State for the procedures that this router owns.
 
@@ -75,7 +75,7 @@ type Router struct {
 	// owner chooses the callee, and when the callee's router delivers the call.
 	Observe func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool)
 	// OnQueued is a test hook, called for each call that has to wait in a queue.
-	Displaced func(Caller)
+	OnQueued func(Caller)
 	// Returned is a test hook, called for each refused, declined or lost call that is routed again. See realmQueues.requeue.
 	Returned func(Caller, waiting.Refusal)
 }

@@ -48,15 +48,15 @@ type routing struct {
 	// holdUsed is how long the procedure had no callee while the call waited for memory. It is deducted from the hold time.
 	holdUsed time.Duration
 	// memoryWaiter blocks until memory is available. It is set when an attempt fails with waiting.NoMemory.
-	lacks Waiter
+	memoryWaiter Waiter
 	// credited is true if the callee's router has reserved capacity for the call by granting a credit. At the caller's
 	// router, creditFrom is then the only callee that may get the call.
 	credited   bool
 	creditFrom *registry.Entry
 	// wantsLoad is true if the owner has asked for load reports; see wire.Turn.WantsLoad.
-	reports bool
+	wantsLoad bool
 	// calleeUnknown is true if the call is sent to the owner because this router knows no callee.
-	asks bool
+	calleeUnknown bool
 }
 
 // The methods below fill a value instead of returning one, since a copy of these structs on the path of every call

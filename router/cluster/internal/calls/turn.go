@@ -69,7 +69,7 @@ func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Membe
 	rotation := p.EnsureRotation()
 	newOwner := rotation.Seen.Epoch != t.Epoch
 	rotation.Seen = t
-	r.reports = turn.WantsLoad
+	r.wantsLoad = turn.WantsLoad
 	before := rotation.Delivered
 	if t.After(before) {
 		rotation.Delivered = t

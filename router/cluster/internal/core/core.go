@@ -119,14 +119,14 @@ func (c *Core) Unlock() { c.mu.Unlock() }
 func (c *Core) Step(f func(*control.Machine)) { c.finishStep(c.stepLocked(f), true) }
 
 // deferredOutput is the part of a step's output that is performed after the core's mutex is released.
-type remainder struct {
+type deferredOutput struct {
 	control.Output        // for Driver.AfterStep
 	links          []Link // links with buffered messages to flush
 }
 
 // finishStep flushes the links and calls Driver.AfterStep, without the core's mutex. If now is true, this goroutine writes
 // to the links, which saves waking their writers. Otherwise the writers can combine the messages of several steps.
-func (c *Core) finishStep(rest remainder, now bool) {
+func (c *Core) finishStep(rest deferredOutput, now bool) {
 	for _, l := range rest.links {
 		l.FlushControl(now)
 	}
@@ -134,7 +134,7 @@ func (c *Core) finishStep(rest remainder, now bool) {
 }
 
 // stepLocked acquires the core's mutex, and runs the part of a step that needs it. finishStep must follow.
-func (c *Core) stepLocked(f func(*control.Machine)) remainder {
+func (c *Core) stepLocked(f func(*control.Machine)) deferredOutput {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.handleLeases()
@@ -157,7 +157,7 @@ func (c *Core) stepLocked(f func(*control.Machine)) remainder {
 
 // perform carries out the machine's output, and returns the part that must wait until the mutex is released. It loops,
 // because a fence with no linked member completes at once, which causes more output.
-func (c *Core) perform() (rest remainder) {
+func (c *Core) perform() (rest deferredOutput) {
 	for {
 		out := c.Machine.TakeOutput()
 		for _, t := range out.Transfers {

@@ -36,9 +36,9 @@ const (
 
 // request is a session's operation, such as a REGISTER, that waits to run on the control.Machine.
 type request struct {
-	session wamp.ID
-	do      func(*control.Machine)
-	room    chan struct{} // the realm's semaphore, in which the request holds a permit
+	session   wamp.ID
+	do        func(*control.Machine)
+	semaphore chan struct{} // the realm's semaphore, in which the request holds a permit
 }
 
 // intake queues the sessions' requests for the control.Machine. Realms are served round-robin, so no realm waits for
@@ -58,23 +58,23 @@ type intake struct {
 	// sessions.
 	bySession map[wamp.ID]int
 	// semaphores maps each realm to a channel with one token for each of its queued requests. Its capacity is MaxWaiting.
-	rooms map[string]chan struct{}
+	semaphores map[string]chan struct{}
 }
 
 func newIntake() intake {
-	return intake{wake: make(chan struct{}, 1), bySession: map[wamp.ID]int{}, rooms: map[string]chan struct{}{}}
+	return intake{wake: make(chan struct{}, 1), bySession: map[wamp.ID]int{}, semaphores: map[string]chan struct{}{}}
 }
 
 // add queues a request. It blocks while the realm has MaxWaiting requests queued. If via belongs to an event loop, the
 // wake-up is deferred until the loop flushes, so that the requests of one pass are admitted together.
 func (q *intake) add(ctx context.Context, via *backlog.Via, realm string, r request) {
-	r.room = q.roomOf(realm)
+	r.semaphore = q.semaphoreOf(realm)
 	select {
-	case r.room <- struct{}{}:
+	case r.semaphore <- struct{}{}:
 	default:
 		via.BeforeWait()
 		select {
-		case r.room <- struct{}{}:
+		case r.semaphore <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
@@ -127,21 +127,21 @@ func (q *intake) resume() {
 	}
 }
 
-func (q *intake) roomOf(realm string) chan struct{} {
+func (q *intake) semaphoreOf(realm string) chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.rooms[realm] == nil {
-		q.rooms[realm] = make(chan struct{}, MaxWaiting)
+	if q.semaphores[realm] == nil {
+		q.semaphores[realm] = make(chan struct{}, MaxWaiting)
 	}
-	return q.rooms[realm]
+	return q.semaphores[realm]
 }
 
 // busyRealms returns the realms that have waiting requests, sorted.
 func (q *intake) busyRealms() (realms []string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for realm, room := range q.rooms {
-		if len(room) > 0 {
+	for realm, permits := range q.semaphores {
+		if len(permits) > 0 {
 			realms = append(realms, realm)
 		}
 	}
@@ -167,7 +167,7 @@ func (q *intake) take(n int) (taken []request) {
 	for len(taken) < n && q.length > 0 {
 		r, _ := q.waiting.Pop()
 		q.length--
-		<-r.room
+		<-r.semaphore
 		q.bySession[r.session]--
 		if q.bySession[r.session] == 0 {
 			delete(q.bySession, r.session)
@@ -187,7 +187,7 @@ func (q *intake) takeSession(session wamp.ID) []request {
 	delete(q.bySession, session)
 	taken := q.waiting.Remove(func(r request) bool { return r.session == session })
 	for _, r := range taken {
-		<-r.room
+		<-r.semaphore
 	}
 	q.length -= len(taken)
 	return taken
@@ -222,8 +222,8 @@ func (c *Core) ForgetRealm(realm string) {
 	c.Calls.ForgetRealm(realm)
 	c.intake.mu.Lock()
 	defer c.intake.mu.Unlock()
-	if len(c.intake.rooms[realm]) == 0 {
-		delete(c.intake.rooms, realm)
+	if len(c.intake.semaphores[realm]) == 0 {
+		delete(c.intake.semaphores, realm)
 	}
 }
 

@@ -55,7 +55,7 @@ type agenda struct {
 }
 
 // pendingWork is the scheduling state of one election.
-type pending struct {
+type pendingWork struct {
 	queued bool
 	// awaited is true if the election must be listed in Out.Settled once it has no queued work.
 	awaited bool
@@ -65,7 +65,7 @@ type pending struct {
 	allDue bool
 }
 
-func (p *pending) markDue(session wamp.ID) { add(&p.due, session) }
+func (p *pendingWork) markDue(session wamp.ID) { add(&p.due, session) }
 
 // timer wakes a candidate, or the election if session is 0. Timers are never canceled, because waking without a cause is harmless.
 type timer struct {
@@ -198,7 +198,7 @@ func (m *Machine) Tick() {
 		case el != nil && el.seats[t.session] != nil && el.seats[t.session].wakesAt.Equal(t.at):
 			s := el.seats[t.session]
 			s.wakesAt = noTime
-			if len(s.requests) > 0 && m.goesFirst(t.key, t.session, s) {
+			if len(s.requests) > 0 && m.hasLeasePriority(t.key, t.session, s) {
 				holders = append(holders, t)
 			} else {
 				m.wakeSession(t.key, t.session)
@@ -215,7 +215,7 @@ func (m *Machine) Run() {
 	m.deriveMoving()
 	m.advanceSwitchovers()
 	before := m.Derivations
-	limit := before + m.allowance() - m.agenda.derived
+	limit := before + m.stepLimit() - m.agenda.derived
 	m.admitOldest()
 	m.runQueue(limit)
 	m.endSwitchovers()
@@ -238,7 +238,7 @@ func (m *Machine) admitOldest() {
 
 // stepLimit returns how many candidates the current step may evaluate. While there is a backlog, the limit is low, except at
 // ticks at which all peers keep up.
-func (m *Machine) allowance() int {
+func (m *Machine) stepLimit() int {
 	isLate := func(peer *registry.Member) bool {
 		return peer.Up.Load() && peer.LastConfirmed.Load() < registry.MonotonicNanos(m.now)-int64(maxConfirmationAge)
 	}
@@ -270,7 +270,7 @@ func (m *Machine) runQueue(limit int) {
 		}
 		el := m.elections[key]
 		el.queued = false
-		m.reconcile(el)
+		m.processElection(el)
 		m.deriveMoving()
 		if el.awaited && !el.queued {
 			el.awaited = false
@@ -298,7 +298,7 @@ func (m *Machine) nextOf(list *registry.CalleeList) *registry.Entry {
 }
 
 // processElection evaluates each due candidate of el once, and deletes el if it is no longer needed.
-func (m *Machine) reconcile(el *election) {
+func (m *Machine) processElection(el *election) {
 	list := m.list(el.key)
 	m.compare(el, list)
 	if el.allDue {

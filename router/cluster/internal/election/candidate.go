@@ -43,7 +43,7 @@ type seat struct {
 	cause standing.Cause
 	// reregistered is true if the holder has unregistered and registered again, so that it loses its position under the
 	// policy first. It is cleared when no handover is due, and when the session no longer holds the election.
-	stepsBack bool
+	reregistered bool
 	// ejections counts how often the candidate has handed over because it was ejected. It is reset after the candidate has
 	// been active for trialTime.
 	ejections int
@@ -54,12 +54,12 @@ type seat struct {
 	ineligible ineligibility
 	ejection   ejection
 	switchover *switchover
-	runOut     runOutSeat
+	runOut     electionRunOut
 	poolJob    poolJob
 
-	name
+	instanceInfo
 	permission
-	leaseSeat
+	leaseState
 }
 
 // candidate bundles a local session's record and election state while they are evaluated. next starts as a copy of the
@@ -105,7 +105,7 @@ func (m *Machine) candidate(p *registry.Procedure, e *registry.Entry) *candidate
 	el := m.election(p.Key)
 	s := el.seats[e.Session]
 	if s == nil {
-		s = &seat{name: m.nameOf(e.Session)}
+		s = &seat{instanceInfo: m.nameOf(e.Session)}
 		if el.seats == nil {
 			el.seats = map[wamp.ID]*seat{}
 		}
@@ -241,12 +241,12 @@ func (m *Machine) advance(c *candidate) {
 	former := c.former
 	switch {
 	case c.phase.holds() && holder == c.entry:
-		m.hold(c)
+		m.advanceHolder(c)
 	case c.phase == HandedOver && holder == nil:
 		m.awaitSuccessor(c)
 	case c.standsInFor != nil && holder == nil:
 		m.claimAsStandIn(c)
-	case c.phase == Claiming && m.isOutdated(c) && hasTurn(c):
+	case c.phase == Claiming && m.isOutdated(c) && hasPriority(c):
 		m.regroup(c)
 	case c.phase == Claiming && m.isOutdated(c):
 		m.resign(c)
@@ -287,13 +287,13 @@ func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
 
 // Revive reuses the record of an ended registration for a new registration of the same session. position is its new position
 // in the order of succession, behind all other candidates.
-func (m *Machine) Revive(p *registry.Procedure, e *registry.Entry, place uint64) {
+func (m *Machine) Revive(p *registry.Procedure, e *registry.Entry, position uint64) {
 	c := m.candidate(p, e)
 	c.next.Left = false
 	c.next.Away = false
 	c.next.Broken = false
-	c.next.Place = place
-	c.stepsBack = c.list.Invoke == registry.First && c.phase.holds()
+	c.next.Place = position
+	c.reregistered = c.list.Invoke == registry.First && c.phase.holds()
 	m.store(c)
 }
 

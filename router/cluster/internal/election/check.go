@@ -95,7 +95,7 @@ func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 	}
 	key := serviceKey(procedure, id)
 	candidacy := m.list(key).FindSession(m.self, e.Session)
-	if candidacy != nil && candidacy.Standing().Phase.Holds() && !m.territoryOf(key, candidacy).Scope().Contains(procedure) {
+	if candidacy != nil && candidacy.Standing().Phase.Holds() && !m.scopeStateOf(key, candidacy).Scope().Contains(procedure) {
 		return fmt.Errorf("it gets calls through %s, whose scope lacks the procedure", id)
 	}
 	return nil
@@ -103,7 +103,7 @@ func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 
 // checkOneTerm verifies that the session of own does not hold any procedure in two elections at once. t is nil for a
 // standby.
-func (m *Machine) checkOneTerm(own tenure.Record, t *tenure.Territory) error {
+func (m *Machine) checkOneTerm(own tenure.Record, t *tenure.ScopeState) error {
 	isActive := func(r tenure.Record) bool { return r.Session == own.Session && r.Phase.Holds() && r.Term != 0 }
 	if !isActive(own) {
 		return nil

@@ -36,10 +36,10 @@ func (m *Machine) mayClaim(c *candidate) bool {
 // isPreceded reports whether c must not claim yet, because a session in another election has priority for some of the same
 // procedures. If so, c is woken when that session's tenure changes. Scopes that overlap except are ignored; except may be
 // nil.
-func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.Territory) bool {
+func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.ScopeState) bool {
 	strict := m.needsMajority(c.list)
 	isAhead := func(other tenure.Record) bool {
-		return other.Session != c.entry.Session && other.Counts(strict) && precedes(other, c.entry, resumes)
+		return other.Session != c.entry.Session && other.IsRelevant(strict) && precedes(other, c.entry, resumes)
 	}
 	for _, t := range m.ledger.Overlapping(c.key, m.declaredScope(c.key)) {
 		if t.Election() == c.key || (except != nil && except.Overlaps(t)) {
@@ -62,7 +62,7 @@ func precedes(t tenure.Record, e *registry.Entry, resumes bool) bool {
 	if resumes != (t.Cause == standing.Recovered) {
 		return !resumes
 	}
-	return cmp.Or(cmp.Compare(t.Place, e.Place()), cmp.Compare(t.Session, e.Session)) < 0
+	return cmp.Or(cmp.Compare(t.Position, e.Place()), cmp.Compare(t.Session, e.Session)) < 0
 }
 
 // beginClaim moves the standby c to phase Claiming with a new term, and records why it is to become active.
@@ -139,7 +139,7 @@ func (m *Machine) awaitSuccessor(c *candidate) {
 	if needsFailback(c) { // successorWait begins only when c's lease has expired
 		if m.ownLease(c) != nil {
 			c.leasedAt = m.now
-			m.pollAfter(c, recheck)
+			m.pollAfter(c, pollInterval)
 		}
 		if c.leasedAt.After(c.phaseSince) {
 			deadline = c.leasedAt.Add(successorWait)

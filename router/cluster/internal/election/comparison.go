@@ -130,7 +130,7 @@ func (m *Machine) bestCoverage(el *election, list *registry.CalleeList, leastRan
 func (m *Machine) isRestartOfFailedRelease(el *election, e *registry.Entry) bool {
 	t := &el.history.trial
 	r := m.rosters[el.key][e.Session]
-	return t.hasFailed(m.now) && r.has(t.procedure) && !r.registeredAt.Before(t.failedAt) && m.now.Sub(r.registeredAt) < t.settleTime()
+	return t.hasFailed(m.now) && r.has(t.procedure) && !r.registeredAt.Before(t.failedAt) && m.now.Sub(r.registeredAt) < t.probationTime()
 }
 
 // coverageOf counts e's required procedures. Registrations that were refused under the policy single count both as listed
@@ -161,7 +161,7 @@ func (m *Machine) findChallengers(el *election, list *registry.CalleeList, holde
 	if own == nil {
 		return nil
 	}
-	needed := m.neededBy(el, own)
+	needed := m.expectedOf(el, own)
 	for i := range list.Entries {
 		e := &list.Entries[i]
 		health, _ := e.Handicap()
@@ -186,14 +186,14 @@ func (m *Machine) findChallengers(el *election, list *registry.CalleeList, holde
 }
 
 // expectedProcedures lists the required procedures that a holder should serve. Both lists are empty if it serves them all.
-type needs struct {
+type expectedProcedures struct {
 	// listed holds the procedures that the manifest names, and earlier the procedures that earlier holders served.
 	listed, earlier []Key
 }
 
 // expectedOf returns the procedures that the holder should serve. If it serves them all, expectedOf returns empty lists and
 // marks the holder as complete in the service's history.
-func (m *Machine) neededBy(el *election, holder *roster) (n needs) {
+func (m *Machine) expectedOf(el *election, holder *roster) (n expectedProcedures) {
 	h := &el.history
 	isRequired := func(procedure Key) bool {
 		service, _ := m.declaredIn(procedure)
@@ -210,11 +210,11 @@ func (m *Machine) neededBy(el *election, holder *roster) (n needs) {
 		h.complete = true
 		h.earlier = nil
 	}
-	return needs{}
+	return expectedProcedures{}
 }
 
 // challengeOf reports whether standby has a better set of procedures than holder, and returns when it may replace holder.
-func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, needed needs, since time.Time) (dueAt time.Time, challenges bool) {
+func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, needed expectedProcedures, since time.Time) (dueAt time.Time, challenges bool) {
 	own := m.rosters[el.key][holder.Session]
 	other := m.rosters[el.key][standby.Session]
 	refused := standby.Standing().Refused
@@ -237,9 +237,9 @@ func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, nee
 	case !hasMore && (!restores || el.history.complete):
 		return noTime, false
 	case t.hasFailed(m.now) && other.has(t.procedure) && !own.has(t.procedure):
-		return since.Add(t.settleTime()), true
+		return since.Add(t.probationTime()), true
 	case !restores:
-		return since.Add(settleTime), true
+		return since.Add(probationTime), true
 	case !hasMore: // give the standby time to register the holder's other procedures
 		return other.grewAt.Add(registerPause), true
 	}
@@ -262,10 +262,10 @@ func (m *Machine) supersedes(c *candidate, standby *registry.Entry) bool {
 	}
 	if m.now.Before(dueAt) {
 		m.wakeAt(c, dueAt)
-		if dueAt.Sub(m.now) > settleTime {
+		if dueAt.Sub(m.now) > probationTime {
 			return false
 		}
-		m.pollAfter(c, recheck)
+		m.pollAfter(c, pollInterval)
 		return m.waitsFor(c, standby)
 	}
 	return !m.stillRegisters(c, c.entry.Session)

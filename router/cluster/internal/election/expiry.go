@@ -6,7 +6,7 @@ import "maps"
 // changes no decision.
 func (m *Machine) DropExpired() {
 	for _, el := range m.elections {
-		maps.DeleteFunc(el.places, func(_ uint64, p RememberedPlace) bool { return !m.now.Before(p.until) })
+		maps.DeleteFunc(el.positions, func(_ uint64, p RememberedPosition) bool { return !m.now.Before(p.until) })
 		el.history.forgetEarlier(m.now)
 	}
 }

@@ -38,7 +38,7 @@ type service struct {
 
 func serviceKey(procedure Key, id string) Key { return registry.ServiceKey(procedure.Realm, id) }
 
-func isOpen(invoke registry.Policy) bool {
+func isPoolPolicy(invoke registry.Policy) bool {
 	return invoke == registry.RoundRobin || invoke == registry.Random
 }
 
@@ -47,9 +47,9 @@ func isOpen(invoke registry.Policy) bool {
 func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 	d := m.table.Declaration(procedure)
 	if d.Override {
-		return isOpen(d.Invoke)
+		return isPoolPolicy(d.Invoke)
 	}
-	return isOpen(e.Invoke)
+	return isPoolPolicy(e.Invoke)
 }
 
 // Declare updates all elections after the declarations in the registry have changed. procedures lists the registered
@@ -95,7 +95,7 @@ func (m *Machine) readServices() map[Key]*service {
 		}
 		s := all[serviceKey(key, d.Service)]
 		if s == nil {
-			s = &service{pool: isOpen(d.Invoke)}
+			s = &service{pool: isPoolPolicy(d.Invoke)}
 			if before := m.declared[serviceKey(key, d.Service)]; before != nil {
 				s.roles = before.roles
 				s.holderRole = before.holderRole
@@ -175,7 +175,7 @@ func (m *Machine) hasPoolIn(c *candidate, scope Scope) bool {
 	}
 	open := func(key Key) bool {
 		d := m.table.Declaration(key)
-		return d != nil && isOpen(d.Invoke)
+		return d != nil && isPoolPolicy(d.Invoke)
 	}
 	return slices.ContainsFunc(scope.Procedures, open) || slices.ContainsFunc(scope.Patterns, open)
 }
@@ -230,15 +230,15 @@ func (m *Machine) deriveGroup(c *candidate) {
 	if s.Service == wanted || s.Left || c.phase != Standby || m.awaitsIncumbent(c) {
 		return
 	}
-	var place uint64
+	var position uint64
 	if s.Service != "" {
 		candidacy := m.list(serviceKey(c.key, s.Service)).FindSession(m.self, c.entry.Session)
 		if candidacy != nil && candidacy.Standing().Phase != standing.Standby && !alone {
-			waitFor(m.territoryOf(serviceKey(c.key, s.Service), candidacy), c)
+			waitFor(m.scopeStateOf(serviceKey(c.key, s.Service), candidacy), c)
 			return
 		}
 		if candidacy != nil {
-			place = candidacy.Place()
+			position = candidacy.Place()
 			s.Unreachable = candidacy.Unreachable()
 		}
 	}
@@ -249,7 +249,7 @@ func (m *Machine) deriveGroup(c *candidate) {
 	key := serviceKey(c.key, wanted)
 	candidacy := m.list(key).FindSession(m.self, c.entry.Session)
 	if candidacy != nil && candidacy.Standing().Phase.Holds() {
-		held := m.territoryOf(key, candidacy)
+		held := m.scopeStateOf(key, candidacy)
 		if !held.Scope().Contains(c.key) {
 			waitFor(held, c)
 			if c.former != nil && m.isVacant(c.key) {
@@ -259,7 +259,7 @@ func (m *Machine) deriveGroup(c *candidate) {
 		}
 	}
 	s.Service = wanted
-	joined := m.stand(key, c.entry, place)
+	joined := m.ensureCandidacy(key, c.entry, position)
 	joined.pool = false
 	// Move the flag to the session's record in the service's election.
 	if s.Unreachable {
@@ -282,7 +282,7 @@ func (m *Machine) deriveGroup(c *candidate) {
 // ensureCandidacy returns the candidate of callee's session in the election of the service key, and creates it if needed. A
 // new candidate is ordered by position, such as the session's position in its previous service, or by callee's stamp if
 // position is 0.
-func (m *Machine) stand(key Key, callee *registry.Entry, place uint64) *candidate {
+func (m *Machine) ensureCandidacy(key Key, callee *registry.Entry, position uint64) *candidate {
 	c := m.find(key, callee.Session)
 	switch {
 	case c == nil:
@@ -291,8 +291,8 @@ func (m *Machine) stand(key Key, callee *registry.Entry, place uint64) *candidat
 			invoke = registry.Last
 		}
 		first := standing.Standing{}
-		if place != callee.Stamp {
-			first.Place = place
+		if position != callee.Stamp {
+			first.Place = position
 		}
 		record := registry.RecordKey{Realm: key.Realm, URI: key.URI, Session: callee.Session}
 		m.host.Put(registry.Record{Key: record, Stamp: callee.Stamp, Invoke: invoke, Detail: first.Encode()}, callee.Handle)
@@ -318,14 +318,14 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 		record.EjectedUntil = own.ejectedUntil()
 		m.host.Put(record, c.entry.Handle)
 		return false
-	case own.isRegistered() && !m.neglectsJob(c):
+	case own.isRegistered() && !m.hasAbandonedJob(c):
 		return true
 	case m.host.Registering(c.key, c.entry.Session):
 		m.poll(c)
 		return true
 	}
 	if own.isRegistered() {
-		add(&m.session(c.entry.Session).neglected, c.key)
+		add(&m.session(c.entry.Session).abandonedJobs, c.key)
 	}
 	m.End(c.procedure, c.entry, false)
 	return false
@@ -343,7 +343,7 @@ func holderOf(list *registry.CalleeList) *registry.Entry {
 
 // hasPriority reports whether c's claim goes ahead of other standbys, because c was the holder and only needs a new term, or
 // because the last holder named c as its successor.
-func hasTurn(c *candidate) bool {
+func hasPriority(c *candidate) bool {
 	return c.next.Cause == standing.Recovered || c.list.Predecessor(c.entry) != nil
 }
 
@@ -369,7 +369,7 @@ func (m *Machine) regroup(c *candidate) {
 	moves := c.key.IsService() && m.isOutdated(c)
 	// The next election must not treat the callees that are already registered as newly arrived.
 	if m.isOutdated(c) || former.Term == 0 {
-		former.Horizon = max(former.Horizon, m.latestPlace(c))
+		former.Horizon = max(former.Horizon, m.latestPosition(c))
 	}
 	// Evaluate the session's other merging elections in this step too. A registration cannot join a service while its
 	// session holds that service with the old scope, and would be unclaimed until then.
@@ -391,7 +391,7 @@ func (m *Machine) regroup(c *candidate) {
 
 // latestPosition returns the largest position or stamp among the candidates of c's election, and among the callees of c's
 // procedures. A callee with a larger value has registered later than all of them.
-func (m *Machine) latestPlace(c *candidate) (latest uint64) {
+func (m *Machine) latestPosition(c *candidate) (latest uint64) {
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
 		list := m.list(key)
 		for i := range list.Entries {
@@ -402,7 +402,7 @@ func (m *Machine) latestPlace(c *candidate) (latest uint64) {
 }
 
 // declaredServicesOf returns the services in which this router now declares c's procedures, sorted.
-func (m *Machine) targetsOf(c *candidate) []Key {
+func (m *Machine) declaredServicesOf(c *candidate) []Key {
 	targets := map[Key]struct{}{}
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
 		target, s := m.declaredIn(key)
@@ -417,12 +417,12 @@ func (m *Machine) targetsOf(c *candidate) []Key {
 // end their terms before the next term begins. All their jobs stop before any calls are paused, and they finish their calls
 // together. Otherwise one holder's call could wait for another holder's paused procedure, which is waiting for that call to
 // end.
-func (m *Machine) partners(c *candidate) (found []*tenure.Territory) {
+func (m *Machine) partners(c *candidate) (found []*tenure.ScopeState) {
 	if !m.isOutdated(c) {
 		return nil
 	}
-	own := m.territoryOf(c.key, c.entry)
-	for _, target := range m.targetsOf(c) {
+	own := m.scopeStateOf(c.key, c.entry)
+	for _, target := range m.declaredServicesOf(c) {
 		for _, t := range m.ledger.Overlapping(target, m.declaredScope(target)) {
 			if !own.Overlaps(t) {
 				found = append(found, t)
@@ -435,17 +435,17 @@ func (m *Machine) partners(c *candidate) (found []*tenure.Territory) {
 // awaitsPartnerRunOut reports whether the holder c keeps serving during a merge of elections, because another session's
 // holder in the merge still waits for its long calls.
 func (m *Machine) awaitsPartnerRunOut(c *candidate) bool {
-	if m.now.Sub(c.runOut.since) >= partnerPatience*c.finishWithin() {
+	if m.now.Sub(c.runOut.since) >= partnerTimeoutFactor*c.finishWithin() {
 		return false
 	}
 	runsOut := func(t tenure.Record) bool { return t.RunsOut && t.Session != c.entry.Session && t.Member.Up.Load() }
-	return slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Has(runsOut) })
+	return slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Has(runsOut) })
 }
 
 // awaitsPartnerJob reports whether the holder c keeps serving during a merge of elections, because the job of another holder
 // in the merge has not stopped.
 func (m *Machine) awaitsPartnerJob(c *candidate) bool {
-	return !m.isOverdue(c) && slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Leased() })
+	return !m.isOverdue(c) && slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Leased() })
 }
 
 // awaitsPartnerCalls reports whether the holder c keeps its term during a merge of elections, because another holder in the
@@ -458,7 +458,7 @@ func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
 	if c.pool || m.now.Sub(c.phaseSince) >= c.finishWithin()/2 {
 		return false
 	}
-	return slices.ContainsFunc(m.partners(c), func(t *tenure.Territory) bool { return t.Has(works) })
+	return slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Has(works) })
 }
 
 // isBlockedByPartner reports whether a call handler of c waits for a procedure that another holder in the same merge was
@@ -473,7 +473,7 @@ func (m *Machine) isBlockedByPartner(c *candidate) bool {
 		procedure := Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri}
 		list := m.list(procedure)
 		lacks := func(r tenure.Record) bool { return r.Phase.Holds() && list.FindSession(r.Member, r.Session) == nil }
-		blocks := func(t *tenure.Territory) bool { return t.Scope().Contains(procedure) && t.Has(lacks) }
+		blocks := func(t *tenure.ScopeState) bool { return t.Scope().Contains(procedure) && t.Has(lacks) }
 		return len(list.Entries) > 0 && slices.ContainsFunc(partners, blocks)
 	})
 }

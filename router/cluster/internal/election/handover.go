@@ -37,11 +37,11 @@ const (
 	// maxSuccessors is how many standbys a handover tries at a time.
 	maxSuccessors = 8
 	// pollInterval is the interval for polling conditions that no event signals and that delay no call.
-	recheck = 100 * time.Millisecond
+	pollInterval = 100 * time.Millisecond
 )
 
 // handoverPlan describes a handover that is due: its successor and its cause.
-type change struct {
+type handoverPlan struct {
 	// to is the successor, or nil. regroups is true if the holder succeeds itself, in a new term.
 	to       *registry.Entry
 	regroups bool
@@ -52,7 +52,7 @@ type change struct {
 
 // advanceHolder ends the term of a holder that has lost its majority. Otherwise it advances a due handover by at most one
 // phase, or returns the holder to phase Active if no handover may proceed.
-func (m *Machine) hold(c *candidate) {
+func (m *Machine) advanceHolder(c *candidate) {
 	m.deriveCutOff(c)
 	if !m.ledger.KeepsMajority(c.id()) && !c.next.Left && c.phase != Finishing {
 		m.endCallsOfLostTerm(c)
@@ -61,7 +61,7 @@ func (m *Machine) hold(c *candidate) {
 		return
 	}
 	m.noteEjection(c)
-	next, due := m.dueChange(c)
+	next, due := m.dueHandover(c)
 	m.noteDue(c, next, due)
 	if next.regroups && (c.phase != Active || c.next.RunsOut) {
 		m.appointStandIns(c)
@@ -94,8 +94,8 @@ func (m *Machine) hold(c *candidate) {
 
 // noteDue starts or ends the holder's wait for its long calls, depending on whether a handover is due. If none is due, it
 // clears the causes of the last handover, and a pending Leave stops waiting for this election.
-func (m *Machine) noteDue(c *candidate, next change, due bool) {
-	if due && runsOut(c, next) {
+func (m *Machine) noteDue(c *candidate, next handoverPlan, due bool) {
+	if due && canRunOut(c, next) {
 		m.joinRunOut(c, next)
 	} else if c.switchover == nil || due {
 		m.leaveRunOut(c.seat, c.key, c.entry.Session)
@@ -103,14 +103,14 @@ func (m *Machine) noteDue(c *candidate, next change, due bool) {
 	c.next.Switching = c.switchover != nil
 	c.next.RunsOut = next.regroups && !m.hasRunOut(c, next)
 	if !due {
-		c.stepsBack = false
+		c.reregistered = false
 		c.ejection = ejection{}
 		m.noteHandedOver(c.key, c.entry.Session)
 	}
 }
 
 // complete performs the last step of a handover: the holder c names its successor, claims a new term, or becomes a standby.
-func (m *Machine) complete(c *candidate, next change) {
+func (m *Machine) complete(c *candidate, next handoverPlan) {
 	m.endCalls(c)
 	switch {
 	case next.regroups:
@@ -135,32 +135,32 @@ func (m *Machine) complete(c *candidate, next change) {
 }
 
 // dueHandover returns the handover that is due for the holder c, and reports whether there is one.
-func (m *Machine) dueChange(c *candidate) (change, bool) {
+func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 	s := &c.next
 	if m.isOutdated(c) || c.outlastsElection() { // no successor is chosen, since the standbys are leaving this election
 		c.switchover = nil
-		return change{regroups: !s.Left && c.list.Held}, true
+		return handoverPlan{regroups: !s.Left && c.list.Held}, true
 	}
 	next := m.successor(c)
 	switch {
 	case next.cause == standing.Failback && m.postponesFailback(c):
-		return change{}, false
+		return handoverPlan{}, false
 	case next.to != nil:
 		return next, true
 	case s.Left:
-		return change{cause: CauseOfLeaving(c.entry)}, true
+		return handoverPlan{cause: CauseOfLeaving(c.entry)}, true
 	case c.ineligible.barred, c.ineligible.drained && m.drainsAll(c):
-		return change{cause: standing.InstanceDrained}, true
+		return handoverPlan{cause: standing.InstanceDrained}, true
 	// A holder without a term claims one, unless it is only waiting to hand over for a switchover or drain.
 	case s.Term == 0:
-		return change{regroups: true}, !s.Switching && !c.ineligible.drained
+		return handoverPlan{regroups: true}, !s.Switching && !c.ineligible.drained
 	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.ListsPending:
 		// Another callee was active in a larger term on the other side of a split, so fencing would reject c's term for
 		// ever. c claims a new term, but not while a router's list is pending: the list may show the other callee as a
 		// holder, which would then stay active.
-		return change{regroups: true, cause: standing.Recovered}, true
+		return handoverPlan{regroups: true, cause: standing.Recovered}, true
 	}
-	return change{regroups: true}, c.declared == nil && m.ownLease(c) != nil
+	return handoverPlan{regroups: true}, c.declared == nil && m.ownLease(c) != nil
 }
 
 // drainsAll reports whether this router's declarations drain all other candidates as well as c. If they do not, a standby
@@ -177,9 +177,9 @@ func (m *Machine) drainsAll(c *candidate) bool {
 
 // successor returns a handover to the best standby that should replace the holder c, skipping standbys known to be unable to
 // take over. It returns the zero value if there is none.
-func (m *Machine) successor(c *candidate) change {
+func (m *Machine) successor(c *candidate) handoverPlan {
 	if c.next.Away && c.switchover == nil && m.hasReturned(c) {
-		return change{to: heir(c), cause: standing.Returned}
+		return handoverPlan{to: returningEntry(c), cause: standing.Returned}
 	}
 	var unfit []*registry.Entry
 	for len(unfit) < maxSuccessors {
@@ -190,11 +190,11 @@ func (m *Machine) successor(c *candidate) change {
 		if to == nil {
 			break
 		}
-		next := change{to: to, cause: m.causeOf(c, to, reason), planned: !c.next.Left && !c.next.Unreachable}
+		next := handoverPlan{to: to, cause: m.causeOf(c, to, reason), planned: !c.next.Left && !c.next.Unreachable}
 		if !next.planned {
 			return next
 		}
-		m.pollAfter(c, recheck)
+		m.pollAfter(c, pollInterval)
 		why := m.whyUnfit(c, to, reason)
 		if why == "" {
 			return next
@@ -202,7 +202,7 @@ func (m *Machine) successor(c *candidate) change {
 		m.noteUnfit(c, next, why, len(unfit) == 0)
 		unfit = append(unfit, to)
 	}
-	return change{}
+	return handoverPlan{}
 }
 
 // choose returns the standby that should replace the holder c according to succession.Choose, or nil, and the reason. It
@@ -210,7 +210,7 @@ func (m *Machine) successor(c *candidate) change {
 func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
 	s := &c.next
 	active := &succession.Active{
-		Instance: instanceOf(c.entry, 0), Left: s.Left || c.stepsBack, Drained: c.ineligible.applies(),
+		Instance: instanceOf(c.entry, 0), Left: s.Left || c.reregistered, Drained: c.ineligible.applies(),
 		Pinned: s.Pinned, Forced: s.Forced, Horizon: s.Horizon,
 	}
 	active.Health, _ = c.health()
@@ -263,7 +263,7 @@ func (m *Machine) causeOf(c *candidate, to *registry.Entry, reason succession.Re
 		_, cause := c.health()
 		return cmp.Or(cause, CauseOfLeaving(c.entry))
 	case succession.Vacant:
-		if c.next.Away && to == heir(c) {
+		if c.next.Away && to == returningEntry(c) {
 			return standing.Returned
 		}
 		return CauseOfLeaving(c.entry)
@@ -290,7 +290,7 @@ func CauseOfLeaving(e *registry.Entry) standing.Cause {
 func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason succession.Reason) string {
 	forced := c.switchover != nil && c.switchover.force
 	repairs := reason == succession.Healthier && m.hasEjectedProcedure(c, standby)
-	if reason.NeedsAll() && !forced && !repairs && !c.pool { // a pool loses no procedure when its job moves
+	if reason.NeedsAllProcedures() && !forced && !repairs && !c.pool { // a pool loses no procedure when its job moves
 		missing := m.missing(c, standby)
 		if len(missing) > 0 {
 			return fmt.Sprintf("it has not registered %q", missing[0].URI)
@@ -305,7 +305,7 @@ func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason success
 // PingWait is how long a standby may take to answer a ping before it counts as silent.
 const PingWait = 2 * time.Second
 
-func (m *Machine) noteUnfit(c *candidate, next change, why string, best bool) {
+func (m *Machine) noteUnfit(c *candidate, next handoverPlan, why string, best bool) {
 	switch {
 	case c.switchover != nil:
 		c.switchover.refusal = why
@@ -318,9 +318,9 @@ func (m *Machine) noteUnfit(c *candidate, next change, why string, best bool) {
 
 // mayProceed reports whether the successor's health and the holder's long calls allow the handover next to begin or
 // continue.
-func (m *Machine) mayProceed(c *candidate, next change) bool {
+func (m *Machine) mayProceed(c *candidate, next handoverPlan) bool {
 	switch {
-	case !next.planned, c.stepsBack:
+	case !next.planned, c.reregistered:
 	case next.cause == standing.Switchover:
 		return c.switchover.proceeds
 	case c.phase == Active && m.host.Ping(next.to, c.key) != Alive:
@@ -331,7 +331,7 @@ func (m *Machine) mayProceed(c *candidate, next change) bool {
 
 // mayPause reports whether the handover may start holding back new calls: the job has stopped, and no long call has begun
 // meanwhile.
-func (m *Machine) mayPause(c *candidate, next change) bool {
+func (m *Machine) mayPause(c *candidate, next handoverPlan) bool {
 	switch {
 	case m.awaitsJob(c):
 		waitFor(m.ownLease(c), c)
@@ -354,7 +354,7 @@ func (m *Machine) awaitsJob(c *candidate) bool {
 }
 
 // mayComplete reports whether the holder c, in phase Finishing, may end its term.
-func (m *Machine) mayComplete(c *candidate, next change) bool {
+func (m *Machine) mayComplete(c *candidate, next handoverPlan) bool {
 	switch {
 	case m.awaitsJob(c), next.cause != standing.Switchover && m.awaitsReturn(c):
 		return false
@@ -365,7 +365,7 @@ func (m *Machine) mayComplete(c *candidate, next change) bool {
 }
 
 // hasFinished reports whether the open calls of a holder have ended, or need no longer be waited for.
-func (m *Machine) hasFinished(c *candidate, next change) bool {
+func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
 	session := c.entry.Session
 	if (c.next.Left && !m.sessionOpen(session)) || (next.regroups && m.table.Flaw.Is(flaw.RegroupAtOnce)) {
 		return true
@@ -395,7 +395,7 @@ func (m *Machine) hasFinished(c *candidate, next change) bool {
 
 // needsSuccessor reports whether a holder that has called its own service can get the answer only from its successor,
 // because the holder has no registration of that procedure.
-func (m *Machine) needsSuccessor(c *candidate, next change, work contract.Work) bool {
+func (m *Machine) needsSuccessor(c *candidate, next handoverPlan, work contract.Work) bool {
 	if c.next.Left {
 		return !c.next.Away && slices.ContainsFunc(work.Waiting, func(uri string) bool {
 			list := m.list(Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri})
@@ -417,7 +417,7 @@ func (m *Machine) needsSuccessor(c *candidate, next change, work contract.Work) 
 // standby may be nil.
 func (m *Machine) waitsFor(c *candidate, standby *registry.Entry) bool {
 	own := m.workOf(c)
-	return own.Awaited && own.Calling && m.needsSuccessor(c, change{to: standby}, own)
+	return own.Awaited && own.Calling && m.needsSuccessor(c, handoverPlan{to: standby}, own)
 }
 
 func (s *seat) finishWithin() time.Duration {
@@ -443,7 +443,7 @@ func (m *Machine) workOf(c *candidate) contract.Work {
 func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	ended := m.now.Add(-c.finishWithin())
 	scope := tenure.ScopeOf(c.key)
-	t := m.territoryOf(c.key, c.entry)
+	t := m.scopeStateOf(c.key, c.entry)
 	switch {
 	case t != nil:
 		scope = t.Scope()

@@ -19,14 +19,14 @@ const (
 	lostMemory = 10 * time.Minute
 	// probationTime is how long a standby must have had more procedures than the holder before it takes over. It is less
 	// than the default of the setting hold, so that a call of a new procedure is still waiting then.
-	settleTime = 5 * time.Second
+	probationTime = 5 * time.Second
 	// probationFactor multiplies probationTime for each successor that has failed, up to maxProbationTime.
-	settleFactor  = 4
-	maxSettleTime = 15 * time.Minute
+	probationFactor  = 4
+	maxProbationTime = 15 * time.Minute
 	// trialTime is the period after a take-over in which a failure of the new holder increases the back-off for its release.
 	trialTime = 5 * time.Minute
 	// failureMemory is how long the early failure of a new holder is remembered.
-	failureMemory = 2 * maxSettleTime
+	failureMemory = 2 * maxProbationTime
 )
 
 // serviceHistory records which procedures the current and earlier holders of a service have served.
@@ -48,7 +48,7 @@ type serviceHistory struct {
 	// complete is true if the holder has at some time served all procedures in the manifest and in earlier. It is cleared
 	// when another instance becomes the holder, and when an edit moves procedures here from another service.
 	complete bool
-	trial    trial
+	trial    releaseTrial
 }
 
 type unregistration struct {
@@ -58,24 +58,24 @@ type unregistration struct {
 
 // releaseTrial counts the failures of the application release that last took over because it had more procedures. Instance
 // names change, so the release's instances are recognized by one procedure that the replaced holder lacked.
-type trial struct {
+type releaseTrial struct {
 	procedure Key
 	failures  int
 	failedAt  time.Time
 }
 
 // hasFailed reports whether an instance of the release has recently failed soon after it became the holder.
-func (t *trial) hasFailed(now time.Time) bool {
+func (t *releaseTrial) hasFailed(now time.Time) bool {
 	return t.failures > 0 && now.Sub(t.failedAt) < failureMemory
 }
 
 // probationTime returns how long an instance of the failed release must wait before it takes over again.
-func (t *trial) settleTime() time.Duration {
-	wait := settleTime
-	for i := 0; i < t.failures && wait < maxSettleTime; i++ {
-		wait *= settleFactor
+func (t *releaseTrial) probationTime() time.Duration {
+	wait := probationTime
+	for i := 0; i < t.failures && wait < maxProbationTime; i++ {
+		wait *= probationFactor
 	}
-	return min(wait, maxSettleTime)
+	return min(wait, maxProbationTime)
 }
 
 // noteHolder updates a service's history when a candidate's record changes from old to next. Either may be nil.
@@ -115,7 +115,7 @@ func (m *Machine) noteHolderChanged(el *election, old, next *registry.Entry) {
 	h.trial.failures++
 	h.trial.failedAt = m.now
 	if m.now.Sub(h.heldSince) >= trialTime {
-		h.trial = trial{}
+		h.trial = releaseTrial{}
 	}
 }
 
@@ -229,7 +229,7 @@ func (h *serviceHistory) beginTrial(successor *roster) {
 			first = procedure
 		}
 	}
-	h.trial = trial{procedure: first}
+	h.trial = releaseTrial{procedure: first}
 }
 
 // noteServed updates a service's history when its holder registers or unregisters a procedure. It ignores other sessions.

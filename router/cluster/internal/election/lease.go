@@ -54,11 +54,11 @@ type Answer struct {
 }
 
 // leaseState holds a local candidate's pending lease requests and its last renewal.
-type leaseSeat struct {
+type leaseState struct {
 	requests []*leaseRequest
 	// lastGrants maps each running job to the last answer that it was sent. A job is identified by the procedure in its
 	// requests. After a merge of services, a callee can have several jobs in one election, which share the lease.
-	told map[Key]Grant
+	lastGrants map[Key]Grant
 	// endsAt is the latest time at which the last renewal expires at the callee. It is reset when watchExpiry has acted on
 	// it. A request that waits while the holder has no majority extends endsAt like a renewal.
 	endsAt time.Time
@@ -102,7 +102,7 @@ func (m *Machine) leaseCandidate(r LeaseRequest) *candidate {
 	key, s := m.declaredIn(r.Procedure)
 	e := m.list(r.Procedure).FindSession(m.self, r.Session)
 	if s != nil && e != nil && !e.Left() && m.isPooled(r.Procedure, e) {
-		m.standInPool(key, e)
+		m.joinPoolElection(key, e)
 	}
 	return m.find(m.ElectionOf(r.Procedure, r.Session), r.Session)
 }
@@ -120,7 +120,7 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 	case len(c.requests) >= maxLeaseRequests:
 		m.refuse(r, done, wamp.ErrUnavailable, "%d lease requests of this session have no answer yet", len(c.requests))
 	case !m.admitJob(c, r.Procedure):
-		m.refuse(r, done, wamp.ErrUnavailable, "this session runs %d jobs, and has not registered %q", len(c.told), r.Procedure.URI)
+		m.refuse(r, done, wamp.ErrUnavailable, "this session runs %d jobs, and has not registered %q", len(c.lastGrants), r.Procedure.URI)
 	default:
 		request := &leaseRequest{LeaseRequest: r, done: done, duration: leaseDuration(c.settings), askedAt: m.now.Add(-r.Age), answerBy: m.now}
 		if r.Wait {
@@ -139,7 +139,7 @@ func (m *Machine) serveNow(c *candidate) {
 	switch {
 	case !c.election.queued:
 		m.serveLease(c)
-	case m.goesFirst(c.key, c.entry.Session, c.seat):
+	case m.hasLeasePriority(c.key, c.entry.Session, c.seat):
 		m.deriveHolder(c.key, c.entry.Session)
 	default:
 		m.wakeSession(c.key, c.entry.Session)
@@ -148,7 +148,7 @@ func (m *Machine) serveNow(c *candidate) {
 
 // hasLeasePriority reports whether a session's lease requests bypass the work queue, because its job is running or may
 // start. The rest of a handover stays in the queue, since that work would delay the renewals of other services.
-func (m *Machine) goesFirst(key Key, session wamp.ID, s *seat) bool {
+func (m *Machine) hasLeasePriority(key Key, session wamp.ID, s *seat) bool {
 	return s.phase == Active || (s.phase.holds() && m.hasLease(key, session))
 }
 
@@ -185,12 +185,12 @@ func (m *Machine) Release(procedure Key, session wamp.ID) {
 			elections = append(elections, t.Election())
 		}
 	}
-	named := m.sessions[session].hasNamed(procedure)
+	named := m.sessions[session].hasRequestedJob(procedure)
 	ends := func(job Key) bool { return !named || job == procedure }
 	c := m.find(elections[0], session)
 	if c != nil {
 		m.refuseRequests(c.seat, ends)
-		maps.DeleteFunc(c.told, func(job Key, _ Grant) bool { return ends(job) })
+		maps.DeleteFunc(c.lastGrants, func(job Key, _ Grant) bool { return ends(job) })
 	}
 	for _, key := range elections {
 		m.ledger.Release(tenure.Seat{Election: key, Session: session}, ends)
@@ -199,7 +199,7 @@ func (m *Machine) Release(procedure Key, session wamp.ID) {
 
 // hasRequestedJob reports whether the session has requested a lease for procedure. Once maxJobs names are stored, it returns
 // true for any procedure, because a repeated release must not end the other jobs. s may be nil.
-func (s *session) hasNamed(procedure Key) bool {
+func (s *session) hasRequestedJob(procedure Key) bool {
 	if s == nil {
 		return false
 	}
@@ -210,11 +210,11 @@ func (s *session) hasNamed(procedure Key) bool {
 // admitJob reports whether c may request the lease for job. If c already runs maxJobs other jobs, the jobs with an expired
 // lease are dropped. If c is still at the limit, it must have registered the job's procedure.
 func (m *Machine) admitJob(c *candidate, job Key) bool {
-	if len(c.told) < maxJobs || c.told[job].Held {
+	if len(c.lastGrants) < maxJobs || c.lastGrants[job].Held {
 		return true
 	}
-	maps.DeleteFunc(c.told, func(other Key, _ Grant) bool { return !m.ledger.HasJob(c.id(), other) })
-	return len(c.told) < maxJobs || m.list(job).FindSession(m.self, c.entry.Session) != nil
+	maps.DeleteFunc(c.lastGrants, func(other Key, _ Grant) bool { return !m.ledger.HasJob(c.id(), other) })
+	return len(c.lastGrants) < maxJobs || m.list(job).FindSession(m.self, c.entry.Session) != nil
 }
 
 // Retire asks the jobs of a session to stop, because the router is about to send the session away. It reports whether the
@@ -242,11 +242,11 @@ func (m *Machine) mustStop(c *candidate) bool {
 
 // mayLease reports whether a job of a candidate may take or renew the lease now.
 func (m *Machine) mayLease(c *candidate, procedure Key) bool {
-	told := c.told[procedure]
+	last := c.lastGrants[procedure]
 	switch {
 	case !c.phase.holds() || c.next.Term == 0 || c.list.Holder() != c.entry:
 		return false
-	case told.Held && told.Term != c.next.Term: // the job of the former term has to stop first
+	case last.Held && last.Term != c.next.Term: // the job of the former term has to stop first
 		return false
 	case !m.mayRunJob(c, procedure):
 		return false
@@ -255,7 +255,7 @@ func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 	case !m.mustStop(c):
 		return true
 	}
-	return m.ownLease(c) != nil && told.Held && !m.isOverdue(c)
+	return m.ownLease(c) != nil && last.Held && !m.isOverdue(c)
 }
 
 // isOverdue reports whether c's job has missed its deadline to stop for a handover. Its lease is then no longer renewed.
@@ -277,34 +277,34 @@ func (m *Machine) serveLease(c *candidate) {
 			return true
 		}
 		grant, final := m.grant(c, r)
-		told := c.told[r.Procedure]
+		last := c.lastGrants[r.Procedure]
 		r.awaitsAcks = false
 		switch {
-		case m.now.Before(r.answerBy) && (grant == told || (!grant.Held && !told.Held)):
+		case m.now.Before(r.answerBy) && (grant == last || (!grant.Held && !last.Held)):
 			m.wakeAt(c, r.answerBy)
 			return false
 		case !final:
 			r.awaitsAcks = true
-			m.pollAfter(c, recheck)
+			m.pollAfter(c, pollInterval)
 			return false
 		}
-		c.tell(r.Procedure, grant)
+		c.recordGrant(r.Procedure, grant)
 		m.answer(r, grant)
 		return true
 	})
-	m.watchLapse(c)
+	m.watchExpiry(c)
 }
 
 // recordGrant stores grant as the last answer to job, or forgets job if grant does not hold the lease.
-func (s *leaseSeat) tell(job Key, grant Grant) {
+func (s *leaseState) recordGrant(job Key, grant Grant) {
 	if !grant.Held {
-		delete(s.told, job)
+		delete(s.lastGrants, job)
 		return
 	}
-	if s.told == nil {
-		s.told = map[Key]Grant{}
+	if s.lastGrants == nil {
+		s.lastGrants = map[Key]Grant{}
 	}
-	s.told[job] = grant
+	s.lastGrants[job] = grant
 }
 
 func (m *Machine) answer(r *leaseRequest, grant Grant) {
@@ -328,7 +328,7 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 	grant = Grant{Duration: r.duration, Exclusive: exclusive}
 	// The callee measures the lease from its request. A job that started after half of the duration would lose the lease
 	// before its first renewal.
-	if !c.told[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
+	if !c.lastGrants[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
 		return grant, true
 	}
 	// While the holder waits to regain its majority, delay the answer. A refusal would stop the job, although its lease may
@@ -348,7 +348,7 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 		r.renewal = m.ledger.Renew(c.id(), r.Procedure, r.duration)
 		r.renewedAt = m.now
 	}
-	if !m.ledger.Stands(c.id(), r.renewal) || !m.mayRunJob(c, r.Procedure) {
+	if !m.ledger.IsValid(c.id(), r.renewal) || !m.mayRunJob(c, r.Procedure) {
 		return grant, true
 	}
 	confirmed := m.ledger.Confirmed(c.id(), r.renewal)
@@ -382,7 +382,7 @@ func (m *Machine) onLeaseAck(from *registry.Member, ack *LeaseAck) {
 
 // watchExpiry pings the holder c shortly before its lease expires, if there is a standby. If c has not answered by the
 // expiry, its session is closed. Otherwise the standby would wait for failover.unresponsiveAfter.
-func (m *Machine) watchLapse(c *candidate) {
+func (m *Machine) watchExpiry(c *candidate) {
 	if c.endsAt.IsZero() || m.ownLease(c) == nil || c.phase == Standby || c.phase == HandedOver {
 		return
 	}

@@ -46,7 +46,7 @@ func (m *Machine) yieldsToLeave(c *candidate) bool {
 }
 
 // isLeavingStandby reports whether c must not become the holder, because its session is leaving.
-func (m *Machine) hasStoodDown(c *candidate) bool {
+func (m *Machine) isLeavingStandby(c *candidate) bool {
 	return m.yieldsToLeave(c) && !c.phase.holds() && c.next.Service == "" && !c.list.Open() && c.list.Held
 }
 

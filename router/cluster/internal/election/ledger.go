@@ -68,7 +68,7 @@ func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next 
 	isTenured := func(e *registry.Entry) bool { return e != nil && e.Standing().Phase != standing.Standby }
 	switch {
 	case isTenured(next):
-		r := tenure.Record{Member: next.Member, Session: next.Session, Stamp: next.Stamp, Place: next.Place(), Tenure: next.Standing().Tenure}
+		r := tenure.Record{Member: next.Member, Session: next.Session, Stamp: next.Stamp, Position: next.Place(), Tenure: next.Standing().Tenure}
 		if r.Term == 0 {
 			holder := holderOf(list)
 			r.FollowsTerm = holder != nil && holder.Session != r.Session && list.Tenure(holder).Term != 0
@@ -80,13 +80,13 @@ func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next 
 }
 
 // scopeStateOf returns the state of the set of procedures that e claims or holds in election, or nil if e is a standby.
-func (m *Machine) territoryOf(election Key, e *registry.Entry) *tenure.Territory {
+func (m *Machine) scopeStateOf(election Key, e *registry.Entry) *tenure.ScopeState {
 	_, t := m.ledger.TenureOf(tenure.Seat{Election: election, Session: e.Session}, e.Member)
 	return t
 }
 
 // waitFor schedules c to be evaluated again when a tenure in t changes or t's lease ends.
-func waitFor(t *tenure.Territory, c *candidate) { t.Await(c.id()) }
+func waitFor(t *tenure.ScopeState, c *candidate) { t.Await(c.id()) }
 
 // Votes returns the binding votes for the local candidate e, and the number of routers of which they must be a majority.
 // Call routing checks both before each call.
@@ -105,7 +105,7 @@ func (m *Machine) hasLease(election Key, session wamp.ID) bool {
 }
 
 // ownLease returns the scope of the lease that c holds, or nil if c holds no lease.
-func (m *Machine) ownLease(c *candidate) *tenure.Territory {
+func (m *Machine) ownLease(c *candidate) *tenure.ScopeState {
 	lessee, t := m.ledger.LeaseOf(c.key)
 	if lessee != c.entry.Session {
 		return nil
@@ -116,7 +116,7 @@ func (m *Machine) ownLease(c *candidate) *tenure.Territory {
 // leaseCovers reports whether any lease covers procedure. If so, and c is not nil, c is evaluated again when that lease
 // ends.
 func (m *Machine) leaseCovers(procedure Key, c *candidate) bool {
-	t := m.ledger.LeaseOver(procedure)
+	t := m.ledger.LeaseCovering(procedure)
 	if t != nil && c != nil {
 		waitFor(t, c)
 	}

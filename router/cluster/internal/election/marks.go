@@ -14,7 +14,7 @@ type ineligibility struct {
 	// barred is true if the instance's role may not register all required procedures of the service; see permission.go.
 	barred bool
 	// leaving is true if the session is about to stop, and does not hold the election; see leave.go.
-	stoodDown bool
+	leaving bool
 }
 
 // applies reports whether any reason is set. The result is published as the record's flag Drained.
@@ -26,9 +26,9 @@ func isMarkedIneligible(e *registry.Entry) bool { return e.Standing().Drained }
 func (m *Machine) ineligibilityOf(c *candidate) ineligibility {
 	return ineligibility{
 		// A drained holder must finish its calls too, so it may still temporarily claim a procedure that they wait for.
-		drained:   !c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID),
-		barred:    m.isBarred(c),
-		stoodDown: m.hasStoodDown(c),
+		drained: !c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID),
+		barred:  m.isBarred(c),
+		leaving: m.isLeavingStandby(c),
 	}
 }
 

@@ -31,7 +31,7 @@ type News struct {
 	Election Key
 	// LargestTerm and Places are sent on new links only.
 	LargestTerm uint64
-	Places      []RememberedPlace `cbor:",omitempty"`
+	Places      []RememberedPosition `cbor:",omitempty"`
 	// Replicas is the cluster size that the sender assumes; see control/quorum.go. It is part of this message because
 	// routers before 0.6.0 ignore unknown fields, but not unknown messages.
 	Replicas int `cbor:",omitempty"`
@@ -89,7 +89,7 @@ func (m *Machine) Greeting() (messages []Message) {
 			all[key] = &News{Election: key}
 		}
 		all[key].LargestTerm = m.ledger.LargestTerm(key)
-		all[key].Places = m.placesOf(el)
+		all[key].Places = m.positionsOf(el)
 	}
 	for _, key := range sortedKeys(all) {
 		messages = append(messages, all[key])
@@ -102,7 +102,7 @@ func (m *Machine) onNews(from *registry.Member, news *News) {
 		el := m.election(news.Election)
 		m.ledger.NoteLargestTerm(el.key, news.LargestTerm)
 		for _, p := range news.Places {
-			m.rememberPlace(el, p)
+			m.rememberPosition(el, p)
 		}
 		m.enqueue(el)
 	}

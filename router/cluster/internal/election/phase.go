@@ -70,7 +70,7 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	c.next.Phase = phases[to].published
 	m.setCallbacks(c, false)
 	c.next.Idle = false
-	c.stepsBack = c.stepsBack && to.holds()
+	c.reregistered = c.reregistered && to.holds()
 
 	session := c.entry.Session
 	if !to.holds() {

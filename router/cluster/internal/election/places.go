@@ -17,13 +17,13 @@ import (
 
 const (
 	// positionMemory is how long a disconnected instance's position in the order of succession is remembered.
-	placeMemory = time.Minute
+	positionMemory = time.Minute
 	// maxPositions limits how many positions of disconnected instances one election remembers.
-	maxPlaces = 256
+	maxPositions = 256
 )
 
 // instanceInfo identifies the instance behind a local candidate, and tracks its health and reconnection.
-type name struct {
+type instanceInfo struct {
 	instance, authID, principal string
 	identity                    uint64
 	// nameTaken is true if another principal used this preferred instance name first. It stays set when that principal's
@@ -38,7 +38,7 @@ type name struct {
 
 // RememberedPosition is a disconnected instance's position (Place) in the order of succession. The instance regains it if it
 // reconnects in time.
-type RememberedPlace struct {
+type RememberedPosition struct {
 	Instance, Principal string
 	Identity, Place     uint64
 	// Remaining is the time until the entry expires, which messages carry. until is the expiry on the local clock.
@@ -46,35 +46,35 @@ type RememberedPlace struct {
 	until     time.Time
 }
 
-func (m *Machine) nameOf(session wamp.ID) name {
+func (m *Machine) nameOf(session wamp.ID) instanceInfo {
 	instance, authID, identity := m.table.InstanceOf(session)
-	return name{instance: instance, authID: authID, identity: identity, principal: m.table.PrincipalOf(session)}
+	return instanceInfo{instance: instance, authID: authID, identity: identity, principal: m.table.PrincipalOf(session)}
 }
 
-// notePlace handles the removal of a candidate's record. If its router was lost or has sent it away, the instance may connect
+// notePosition handles the removal of a candidate's record. If its router was lost or has sent it away, the instance may connect
 // again, so its position in the order of candidates is remembered. An instance that has left by itself loses that position.
-func (m *Machine) notePlace(el *election, list *registry.CalleeList, e *registry.Entry) {
+func (m *Machine) notePosition(el *election, list *registry.CalleeList, e *registry.Entry) {
 	s := e.Standing()
 	if !s.Returns || s.Service != "" || !list.Held {
 		return
 	}
 	if !s.Away && e.Member.Up.Load() {
-		delete(el.places, s.Identity)
+		delete(el.positions, s.Identity)
 		return
 	}
-	m.rememberPlace(el, RememberedPlace{Instance: s.Instance, Principal: s.Principal, Identity: s.Identity, Place: e.Place(), Remaining: placeMemory})
+	m.rememberPosition(el, RememberedPosition{Instance: s.Instance, Principal: s.Principal, Identity: s.Identity, Place: e.Place(), Remaining: positionMemory})
 }
 
-func (m *Machine) rememberPlace(el *election, p RememberedPlace) {
-	if el.places == nil {
-		el.places = map[uint64]RememberedPlace{}
+func (m *Machine) rememberPosition(el *election, p RememberedPosition) {
+	if el.positions == nil {
+		el.positions = map[uint64]RememberedPosition{}
 	}
-	if len(el.places) >= maxPlaces {
-		maps.DeleteFunc(el.places, func(_ uint64, old RememberedPlace) bool { return !m.now.Before(old.until) })
+	if len(el.positions) >= maxPositions {
+		maps.DeleteFunc(el.positions, func(_ uint64, old RememberedPosition) bool { return !m.now.Before(old.until) })
 	}
-	if len(el.places) < maxPlaces {
+	if len(el.positions) < maxPositions {
 		p.until = m.now.Add(p.Remaining)
-		el.places[p.Identity] = p
+		el.positions[p.Identity] = p
 	}
 }
 
@@ -100,27 +100,27 @@ func (m *Machine) deriveName(c *candidate) {
 	if c.identity == 0 {
 		return
 	}
-	twin := false
+	duplicate := false
 	own := standing.Standing{Instance: c.instance, Identity: c.identity, Principal: c.principal}
 	for _, e := range c.list.Named(c.instance) {
 		other := e.Standing()
 		if other.Identity == 0 || e.Session == c.entry.Session || !isOlder(e, c.entry) {
 			continue
 		}
-		twin = twin || (other.SameInstance(&own) && !other.Left && e.Member.Up.Load())
+		duplicate = duplicate || (other.SameInstance(&own) && !other.Left && e.Member.Up.Load())
 		c.nameTaken = c.nameTaken || (!other.SameInstance(&own) && other.Rank != 0)
 	}
 	if m.sharesKeys(c) {
-		twin = m.hasOlderNamesake(c)
+		duplicate = m.hasOlderNamesake(c)
 	}
 	s := &c.next
-	if twin && (s.Identity != 0 || s.Instance == "") {
+	if duplicate && (s.Identity != 0 || s.Instance == "") {
 		m.logger.Warn("two callees have the same instance; the younger one is treated as unnamed",
 			"instance", c.instance, "procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session)
 	}
 	s.Instance = c.instance
 	s.Identity = 0
-	if !twin {
+	if !duplicate {
 		s.Identity = c.identity
 		s.Principal = c.principal
 	}
@@ -128,15 +128,15 @@ func (m *Machine) deriveName(c *candidate) {
 
 // inheritPosition gives a reconnected instance its former position in the order of succession. It sets Returning until all
 // routers have the new record. The old record stays until then, or calls would go to another instance in between.
-func (m *Machine) inheritPlace(c *candidate) {
+func (m *Machine) inheritPosition(c *candidate) {
 	s := &c.next
 	if s.Identity == 0 {
 		return
 	}
-	place := cmp.Or(s.Place, c.entry.Stamp)
+	position := cmp.Or(s.Place, c.entry.Stamp)
 	for _, e := range c.list.Named(c.instance) {
 		old := e.Standing()
-		if (old.Away || (old.Returns && !e.Member.Up.Load())) && old.SameInstance(s) && e.Place() < place {
+		if (old.Away || (old.Returns && !e.Member.Up.Load())) && old.SameInstance(s) && e.Place() < position {
 			s.Place = e.Place()
 			s.Settled = old.Settled && old.Away
 			s.Returning = old.Away
@@ -144,10 +144,10 @@ func (m *Machine) inheritPlace(c *candidate) {
 			return
 		}
 	}
-	kept, ok := c.election.places[s.Identity]
-	if ok && kept.Instance == s.Instance && kept.Principal == s.Principal && kept.Place < place && m.now.Before(kept.until) {
+	kept, ok := c.election.positions[s.Identity]
+	if ok && kept.Instance == s.Instance && kept.Principal == s.Principal && kept.Place < position && m.now.Before(kept.until) {
 		s.Place = kept.Place
-		delete(c.election.places, s.Identity)
+		delete(c.election.positions, s.Identity)
 	}
 	if s.Returning {
 		s.Returning = !m.host.Acknowledged(c.returnVersion)
@@ -156,7 +156,7 @@ func (m *Machine) inheritPlace(c *candidate) {
 }
 
 // returningEntry returns the record with which c's instance has registered again after it was sent away, or nil.
-func heir(c *candidate) *registry.Entry {
+func returningEntry(c *candidate) *registry.Entry {
 	var best *registry.Entry
 	for _, e := range c.list.Named(c.next.Instance) {
 		if e.Standing().SameInstance(&c.next) && e.Place() <= c.entry.Place() && !e.Standing().Returning {
@@ -169,7 +169,7 @@ func heir(c *candidate) *registry.Entry {
 // hasReturned reports whether c's instance has registered again after it was sent away. The holder of a service must have
 // registered all its required procedures again.
 func (m *Machine) hasReturned(c *candidate) bool {
-	e := heir(c)
+	e := returningEntry(c)
 	return e != nil && (!c.phase.holds() || len(m.missing(c, e)) == 0)
 }
 
@@ -207,14 +207,14 @@ func (m *Machine) wakeAwayRecords(service Key, candidacy *registry.Entry) {
 }
 
 // positionsOf returns the unexpired positions of el's disconnected instances, in the form that is sent to another router.
-func (m *Machine) placesOf(el *election) (places []RememberedPlace) {
-	for _, identity := range slices.Sorted(maps.Keys(el.places)) {
-		p := el.places[identity]
+func (m *Machine) positionsOf(el *election) (positions []RememberedPosition) {
+	for _, identity := range slices.Sorted(maps.Keys(el.positions)) {
+		p := el.positions[identity]
 		p.Remaining = p.until.Sub(m.now)
 		p.until = noTime
 		if p.Remaining > 0 {
-			places = append(places, p)
+			positions = append(positions, p)
 		}
 	}
-	return places
+	return positions
 }

@@ -24,7 +24,7 @@ type poolJob struct {
 
 // hasAbandonedJob reports whether c, the holder of a pool, has neither held nor requested the lease for too long, while
 // another candidate could run the job.
-func (m *Machine) neglectsJob(c *candidate) bool {
+func (m *Machine) hasAbandonedJob(c *candidate) bool {
 	job := &c.poolJob
 	if m.ownLease(c) != nil {
 		job.term = c.next.Term
@@ -49,14 +49,14 @@ func (m *Machine) neglectsJob(c *candidate) bool {
 
 // joinPoolElection makes callee a candidate for the job of its pool. A callee that has abandoned the job before goes to the
 // end of the line, or two workers in which the job fails would pass it between them.
-func (m *Machine) standInPool(key Key, callee *registry.Entry) {
-	var place uint64
+func (m *Machine) joinPoolElection(key Key, callee *registry.Entry) {
+	var position uint64
 	s := m.session(callee.Session)
-	if _, neglected := s.neglected[key]; neglected {
-		place = max(callee.Stamp, m.list(key).LatestPlace()+1)
-		delete(s.neglected, key)
+	if _, neglected := s.abandonedJobs[key]; neglected {
+		position = max(callee.Stamp, m.list(key).LatestPlace()+1)
+		delete(s.abandonedJobs, key)
 	}
-	m.stand(key, callee, place)
+	m.ensureCandidacy(key, callee, position)
 }
 
 // noteJobRunner remembers holder, if it is not nil, as the instance that runs a pool's job. Its traffic group wins a tie

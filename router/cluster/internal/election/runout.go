@@ -26,7 +26,7 @@ import (
 const (
 	// partnerTimeoutFactor, multiplied by finishWithin, is how long a holder waits for the long calls of the other holders
 	// when their elections are merged.
-	partnerPatience = 3
+	partnerTimeoutFactor = 3
 	// maxLateCall is how long a switchover waits for a call that the holder received after the switchover was ordered.
 	// Without the wait for long calls, the successor would have received that call, so it is no reason to fail after
 	// finishWithin.
@@ -34,13 +34,13 @@ const (
 )
 
 // electionRunOut holds one election's settings and state for the run-out, the wait for long calls before a handover.
-type runOutSeat struct {
+type electionRunOut struct {
 	// since is when the handover became due. It is non-zero exactly while the election is in runOut.elections.
 	since time.Time
 	// limit is the handover's timeout for a call. proceedsOnTimeout is true if the handover stops waiting for a call after
 	// limit.
-	limit   time.Duration
-	insists bool
+	limit             time.Duration
+	proceedsOnTimeout bool
 	// endsStreams is true if the handover ends streams that appear to be endless, instead of waiting for them.
 	endsStreams       bool
 	hurried, optional bool // the inputs for Hurried and Optional of longcalls.Situation
@@ -49,7 +49,7 @@ type runOutSeat struct {
 }
 
 // outlasts reports whether call has been open for at least limit, counting only the time since the handover became due.
-func (s *runOutSeat) outlasts(now time.Time, call longcalls.Call, limit time.Duration) bool {
+func (s *electionRunOut) outlasts(now time.Time, call longcalls.Call, limit time.Duration) bool {
 	return !s.since.IsZero() && min(call.Age, now.Sub(s.since)) >= limit
 }
 
@@ -57,7 +57,7 @@ func (s *runOutSeat) outlasts(now time.Time, call longcalls.Call, limit time.Dur
 func (s *seat) awaited(now time.Time, calls []longcalls.Call) []longcalls.Call {
 	streams := s.givenUpStreams(now, calls)
 	return slices.DeleteFunc(slices.Clone(calls), func(call longcalls.Call) bool {
-		return streams[call.ID] || (s.runOut.insists && s.runOut.outlasts(now, call, s.runOut.limit))
+		return streams[call.ID] || (s.runOut.proceedsOnTimeout && s.runOut.outlasts(now, call, s.runOut.limit))
 	})
 }
 
@@ -95,14 +95,14 @@ type runOut struct {
 }
 
 // canRunOut reports whether the holder c can keep serving while the handover next waits for its long calls.
-func runsOut(c *candidate, next change) bool {
-	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.ejection.pending || c.stepsBack
+func canRunOut(c *candidate, next handoverPlan) bool {
+	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.ejection.pending || c.reregistered
 	return !unfit && !c.pool && !c.outlastsElection() && next.cause != standing.Recovered
 }
 
 // joinRunOut adds c's election to its session's wait for long calls, starts that wait if needed, and sets the limits for the
 // handover next.
-func (m *Machine) joinRunOut(c *candidate, next change) {
+func (m *Machine) joinRunOut(c *candidate, next handoverPlan) {
 	session := c.entry.Session
 	r := m.runOuts[session]
 	if r == nil {
@@ -119,12 +119,12 @@ func (m *Machine) joinRunOut(c *candidate, next change) {
 	}
 	r.finishWithin = max(r.finishWithin, c.finishWithin())
 	s.limit = c.finishWithin()
-	s.insists = next.cause != standing.Failback
+	s.proceedsOnTimeout = next.cause != standing.Failback
 	s.hurried = m.isLeaving(session)
-	s.endsStreams = s.insists && !s.hurried
+	s.endsStreams = s.proceedsOnTimeout && !s.hurried
 	if o := c.switchover; o != nil {
 		s.limit = o.limit
-		s.insists = o.force
+		s.proceedsOnTimeout = o.force
 		s.endsStreams = true
 		s.hurried = s.hurried || o.force
 	}
@@ -148,7 +148,7 @@ func (m *Machine) leaveRunOut(s *seat, key Key, session wamp.ID) {
 	if s.runOut.since.IsZero() {
 		return
 	}
-	s.runOut = runOutSeat{}
+	s.runOut = electionRunOut{}
 	r := m.runOuts[session]
 	delete(r.elections, key)
 	if len(r.elections) == 0 {
@@ -192,7 +192,7 @@ func (m *Machine) wakePaused(realm string, session wamp.ID, procedures longcalls
 }
 
 // mayStopJob reports whether the handover next has finished waiting for long calls, so that it may ask c's job to stop.
-func (m *Machine) mayStopJob(c *candidate, next change) bool {
+func (m *Machine) mayStopJob(c *candidate, next handoverPlan) bool {
 	r := m.runOutOf(c)
 	switch {
 	case r == nil:
@@ -200,7 +200,7 @@ func (m *Machine) mayStopJob(c *candidate, next change) bool {
 	case !r.begun && !m.hasRunOut(c, next):
 		return false
 	case next.regroups && m.awaitsPartnerRunOut(c):
-		m.pollAfter(c, recheck)
+		m.pollAfter(c, pollInterval)
 		r.begun = false
 		return false
 	}
@@ -209,12 +209,12 @@ func (m *Machine) mayStopJob(c *candidate, next change) bool {
 }
 
 // hasRunOut reports whether c's session has no long call to wait for, or its calls are blocked until the handover completes.
-func (m *Machine) hasRunOut(c *candidate, next change) bool {
+func (m *Machine) hasRunOut(c *candidate, next handoverPlan) bool {
 	r := m.runOutOf(c)
 	if r == nil || r.clear {
 		return true
 	}
-	m.pollAfter(c, recheck)
+	m.pollAfter(c, pollInterval)
 	return m.waitsFor(c, next.to) || m.isBlockedByPartner(c)
 }
 

@@ -392,7 +392,7 @@ func (r *router) HasAllLists() bool {
 }
 
 // Ping implements Host. Instances answer at once.
-func (r *router) Ping(callee *registry.Entry, _ Key) Verdict {
+func (r *router) Ping(callee *registry.Entry, _ Key) PingResult {
 	if callee.Member.Up.Load() {
 		return Alive
 	}

@@ -232,7 +232,7 @@ func (s scenario) combine(policies []bool, names ...string) (scenarios []*scenar
 
 func (s *scenario) size() int { return cmp.Or(s.routers, 3) }
 
-func (s *scenario) isPool() bool { return isOpen(s.invoke) }
+func (s *scenario) isPool() bool { return isPoolPolicy(s.invoke) }
 
 // holder returns the instance that a version of the declarations leads to. insists reports that it does so after faults too.
 // A switchover overrides the preference.

@@ -23,7 +23,7 @@ func (m *Machine) appointStandIns(c *candidate) {
 	}
 	// Include c's own service: it gets no new holder until c's term ends, even if an edit has given its name to other
 	// procedures.
-	services := slices.DeleteFunc(append(m.targetsOf(c), c.key), func(service Key) bool {
+	services := slices.DeleteFunc(append(m.declaredServicesOf(c), c.key), func(service Key) bool {
 		return m.declared[service] == nil || m.declaredScope(service) == c.next.Scope
 	})
 	if len(services) == 0 || !m.mayAwaitCall(c) {
@@ -62,7 +62,7 @@ func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 	for _, service := range services {
 		found = append(found, m.proceduresOf(service, c.entry.Session)...)
 	}
-	for _, seat := range m.territoryOf(c.key, c.entry).Waiting() {
+	for _, seat := range m.scopeStateOf(c.key, c.entry).Waiting() {
 		if seat.Session == c.entry.Session && m.ServiceFor(seat.Election) != "" {
 			found = append(found, seat.Election)
 		}
@@ -74,12 +74,12 @@ func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 // isVacant reports whether procedure has no holder, in its own election or in any service's.
 func (m *Machine) isVacant(procedure Key) bool {
 	holds := func(t tenure.Record) bool { return t.Phase.Holds() }
-	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.Territory) bool { return t.Has(holds) })
+	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.ScopeState) bool { return t.Has(holds) })
 }
 
 // replacedHolder returns the outgoing holder, in the same session, for which c temporarily claims a procedure. It returns
 // nil if that holder's term has ended, or its scope matches the declarations again.
-func (m *Machine) appointer(c *candidate) *candidate {
+func (m *Machine) replacedHolder(c *candidate) *candidate {
 	holder := m.find(*c.standsInFor, c.entry.Session)
 	if holder == nil || !holder.phase.holds() || !m.isOutdated(holder) {
 		return nil
@@ -92,22 +92,22 @@ func (m *Machine) deriveStandIn(c *candidate) {
 	if c.standsInFor == nil {
 		return
 	}
-	if m.appointer(c) == nil || m.ServiceFor(c.key) == "" || !m.isVacant(c.key) {
+	if m.replacedHolder(c) == nil || m.ServiceFor(c.key) == "" || !m.isVacant(c.key) {
 		c.standsInFor = nil
 		return
 	}
-	m.pollAfter(c, recheck)
+	m.pollAfter(c, pollInterval)
 }
 
 // claimAsStandIn advances c's temporary claim of a procedure during a merge by one step. The claim continues the tenure of
 // the session's outgoing holder, so that the session keeps its priority in the merged service.
 func (m *Machine) claimAsStandIn(c *candidate) {
-	appointer := m.appointer(c)
+	holder := m.replacedHolder(c)
 	switch {
-	case !m.mayStandIn(c, appointer):
+	case !m.mayStandIn(c, holder):
 		m.resign(c)
 	case c.phase == Standby:
-		c.former = new(appointer.next.Tenure)
+		c.former = new(holder.next.Tenure)
 		m.beginClaim(c)
 		c.former = nil
 	default:
@@ -117,10 +117,10 @@ func (m *Machine) claimAsStandIn(c *candidate) {
 
 // mayStandIn reports whether c may temporarily claim its procedure for the outgoing holder of its session. It ignores
 // competing claims that are themselves waiting for that holder.
-func (m *Machine) mayStandIn(c, appointer *candidate) bool {
+func (m *Machine) mayStandIn(c, holder *candidate) bool {
 	claims := func(e *registry.Entry) bool { return e.Standing().Phase == standing.Claiming }
 	if !c.entry.Eligible() || (c.list.FindTenured(claims) != nil && m.nextOf(c.list) != c.entry) {
 		return false
 	}
-	return !m.isPreceded(c, true, m.territoryOf(appointer.key, appointer.entry))
+	return !m.isPreceded(c, true, m.scopeStateOf(holder.key, holder.entry))
 }

@@ -125,7 +125,7 @@ func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 		m.enter(c, Active)
 	}
 	m.leaveRunOut(c.seat, c.key, o.from) // restart the wait for long calls, so that the timeout counts from now
-	if next := (change{cause: standing.Switchover}); runsOut(c, next) {
+	if next := (handoverPlan{cause: standing.Switchover}); canRunOut(c, next) {
 		m.joinRunOut(c, next)
 	}
 	c.next.Switching = true
@@ -225,7 +225,7 @@ func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
 	if to == nil || slices.ContainsFunc(holders, unfit) || m.host.Ping(to, o.elections[0]) != Alive {
 		return
 	}
-	next := change{to: to, cause: standing.Switchover, planned: true}
+	next := handoverPlan{to: to, cause: standing.Switchover, planned: true}
 	if !slices.ContainsFunc(holders, func(c *candidate) bool { return m.mayStopJob(c, next) }) {
 		return
 	}

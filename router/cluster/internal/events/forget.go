@@ -9,7 +9,7 @@ func (r *Router) ForgetRealm(realm string) {
 		}
 		if carrier, ok := (*current).(Carrier); ok {
 			carrier.Events().outbox.Forget(realm)
-			carrier.Events().turns.byRealm.Delete(realm)
+			carrier.Events().fragmentLocks.byRealm.Delete(realm)
 		}
 	}
 }

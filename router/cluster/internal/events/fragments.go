@@ -29,16 +29,16 @@ const (
 )
 
 // fragmentLocks lets only one publisher per realm send fragments on a link at a time.
-type fragmentTurns struct {
+type fragmentLocks struct {
 	byRealm sync.Map // maps a realm to a chan struct{} of capacity 1, used as a mutex
 }
 
 // lock blocks until it has acquired the lock of realm, and returns the function that releases it.
-func (t *fragmentTurns) take(realm string) (end func()) {
+func (t *fragmentLocks) lock(realm string) (end func()) {
 	found, _ := t.byRealm.LoadOrStore(realm, make(chan struct{}, 1))
-	turn := found.(chan struct{})
-	turn <- struct{}{}
-	return func() { <-turn }
+	permit := found.(chan struct{})
+	permit <- struct{}{}
+	return func() { <-permit }
 }
 
 // sendFragments sends the payload of event in fragments, and removes it from event. The realm's lock in l.fragmentLocks must

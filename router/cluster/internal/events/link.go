@@ -16,8 +16,8 @@ type Link struct {
 	link   peer.Link
 	outbox fanout.Outbox
 	// fragmentLocks and assemblies are used to send and receive large payloads; see fragments.go.
-	turns      fragmentTurns
-	assemblies assemblies
+	fragmentLocks fragmentLocks
+	assemblies    assemblies
 }
 
 // NewLink returns the state for a new link.
@@ -66,8 +66,8 @@ func send(from *fanout.Publisher, via *backlog.Via, to registry.Receiver, event 
 	cost := fanout.Cost{Subscribers: to.Subscribers, Bytes: wire.Size(&f)}
 	if from != nil && event.Payload.Size() > largePayload {
 		via.BeforeWait()
-		endTurn := l.turns.take(event.Realm)
-		defer endTurn()
+		unlock := l.fragmentLocks.lock(event.Realm)
+		defer unlock()
 		l.sendFragments(from, via, &event)
 	}
 	l.outbox.Send(from, via, event.Realm, cost, func(header fanout.Header) {

@@ -86,14 +86,14 @@ func (c *slowTopics) set(k topicKey, by *registry.Member, report slowReport) {
 // forget removes the reports of a router that is no longer linked.
 func (c *slowTopics) forget(by *registry.Member) {
 	c.mu.Lock()
-	var crowded []topicKey
+	var reported []topicKey
 	for k, t := range c.at {
 		if t.by[by] != noneSlow {
-			crowded = append(crowded, k)
+			reported = append(reported, k)
 		}
 	}
 	c.mu.Unlock()
-	for _, k := range crowded {
+	for _, k := range reported {
 		c.set(k, by, noneSlow)
 	}
 }

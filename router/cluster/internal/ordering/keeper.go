@@ -54,12 +54,12 @@ func (r route) compare(o route) int {
 
 // delayedCall is a call that is held back at its callee's router until the caller's earlier calls have arrived.
 type delayedCall struct {
-	number  uint64 // the call's number at the caller's router
-	origin  uint64
-	behind  wire.Marks
-	since   time.Time
-	release func()
-	lacks   uint64 // the number of the first mark that has not arrived
+	number      uint64 // the call's number at the caller's router
+	origin      uint64
+	behind      wire.Marks
+	since       time.Time
+	release     func()
+	missingMark uint64 // the number of the first mark that has not arrived
 }
 
 // NewKeeper returns the keeper of a router. numbers is the counter that numbers its calls.
@@ -88,12 +88,12 @@ func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint
 		return err
 	}
 	k.delay(on, &delayedCall{
-		number:  cmp.Or(number, k.numbers.Add(1)),
-		origin:  origin.Hash,
-		behind:  behind,
-		since:   k.clock.Now(),
-		release: release,
-		lacks:   lacks,
+		number:      cmp.Or(number, k.numbers.Add(1)),
+		origin:      origin.Hash,
+		behind:      behind,
+		since:       k.clock.Now(),
+		release:     release,
+		missingMark: lacks,
 	})
 	k.checkLater()
 	return nil
@@ -185,8 +185,8 @@ func (k *Keeper) firstMissing(origin uint64, behind wire.Marks) (on route, numbe
 
 // delay inserts call into k.delayed, behind the calls that wait for the same mark or an earlier mark.
 func (k *Keeper) delay(on route, call *delayedCall) {
-	at, _ := slices.BinarySearchFunc(k.delayed[on], call.lacks+1, func(c *delayedCall, number uint64) int {
-		return cmp.Compare(c.lacks, number)
+	at, _ := slices.BinarySearchFunc(k.delayed[on], call.missingMark+1, func(c *delayedCall, number uint64) int {
+		return cmp.Compare(c.missingMark, number)
 	})
 	k.delayed[on] = slices.Insert(k.delayed[on], at, call)
 }
@@ -199,7 +199,7 @@ func (k *Keeper) releaseDue() {
 	}
 	var woken []*delayedCall
 	for on, calls := range k.delayed {
-		for len(calls) > 0 && !k.awaits(on, calls[0].lacks) {
+		for len(calls) > 0 && !k.awaits(on, calls[0].missingMark) {
 			woken = append(woken, calls[0])
 			calls[0] = nil
 			calls = calls[1:]
@@ -220,7 +220,7 @@ func (k *Keeper) releaseDue() {
 			call.release()
 			continue
 		}
-		call.lacks = lacks
+		call.missingMark = lacks
 		k.delay(on, call)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // estimate of simNode.echoes.
 
 const (
-	// simPatience is slowPatience of package link. No pause of a starved member is that long.
+	// simPatience is slowGracePeriod of package link. No pause of a starved member is that long.
 	simPatience = 5 * time.Second
 	// simLateNotice is how much later a starved member gives up a silent one: simPatience, a run and a pause.
 	simLateNotice = simPatience + 2*time.Second

@@ -161,7 +161,7 @@ func (w *simWorld) equipForCalls(n *simNode) {
 		w.callDuringChange(n, p)
 		notify(p)
 	}
-	n.calls.Displaced = w.displaced
+	n.calls.OnQueued = w.displaced
 	n.calls.Returned = w.returned
 	n.calls.Eject = func(callee *registry.Record, until time.Time) { w.eject(n, callee, until) }
 	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }

@@ -153,7 +153,7 @@ type Tenure struct {
 // Succession converts s to a succession.Instance, the input for choosing the next active callee.
 func (s *Standing) Succession(stamp uint64, health int) succession.Instance {
 	return succession.Instance{
-		Stamp: stamp, Place: cmp.Or(s.Place, stamp), Health: succession.Health(health),
+		Stamp: stamp, Position: cmp.Or(s.Place, stamp), Health: succession.Health(health),
 		Incomplete: s.Incomplete, Rank: s.Rank, Settled: s.Settled,
 	}
 }

@@ -34,7 +34,7 @@ func (e Event) Frame() Frame {
 		details: e.Details,
 		options: e.Options,
 		payload: e.Payload,
-		epoch:   one(e.Fragmented),
+		epoch:   boolToUint(e.Fragmented),
 		origin:  e.ArgsSize,
 		seq:     e.Header.Position,
 		bits:    headerBits(e.Header),

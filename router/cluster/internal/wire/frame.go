@@ -85,5 +85,5 @@ func (f *Frame) String() string {
 	return fmt.Sprintf("%v %d, reason %d, epoch %d seq %d stamp %d %s", f.Kind, f.number, f.reason, f.epoch, f.seq, f.stamp, f.text)
 }
 
-// one returns 1 for true and 0 for false.
-func one(set bool) uint64 { return uint64(bit(1, set)) }
+// boolToUint returns 1 for true and 0 for false.
+func boolToUint(set bool) uint64 { return uint64(bit(1, set)) }

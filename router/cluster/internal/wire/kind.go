@@ -30,7 +30,7 @@ const (
 	KindFenced         Kind = 19
 	KindMark           Kind = 20
 	KindLoad           Kind = 21
-	KindTicket         Kind = 23
+	KindCreditRequest  Kind = 23
 	KindCredit         Kind = 24
 	KindRecall         Kind = 25
 	KindRecalled       Kind = 26
@@ -63,7 +63,7 @@ var kindNames = map[Kind]string{
 	KindFenced:         "Fenced",
 	KindMark:           "Mark",
 	KindLoad:           "Load",
-	KindTicket:         "Ticket",
+	KindCreditRequest:  "CreditRequest",
 	KindCredit:         "Credit",
 	KindRecall:         "Recall",
 	KindRecalled:       "Recalled",

@@ -37,7 +37,7 @@ type OpenCallsQuery struct {
 
 // Frame implements Message.
 func (o OpenCallsQuery) Frame() Frame {
-	return Frame{Kind: KindOpenCallsQuery, origin: o.Owner, number: o.Last, seq: one(o.LaterIfLinked)}
+	return Frame{Kind: KindOpenCallsQuery, origin: o.Owner, number: o.Last, seq: boolToUint(o.LaterIfLinked)}
 }
 
 // OpenCallsQuery returns the content of a frame of KindOpenCallsQuery.

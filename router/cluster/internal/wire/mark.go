@@ -17,7 +17,7 @@ type Mark struct {
 
 // Frame implements Message.
 func (m Mark) Frame() Frame {
-	return Frame{Kind: KindMark, number: m.Number, seq: one(m.ForAll), origin: m.Origin}
+	return Frame{Kind: KindMark, number: m.Number, seq: boolToUint(m.ForAll), origin: m.Origin}
 }
 
 // Mark returns the content of a frame of KindMark.

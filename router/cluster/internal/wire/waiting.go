@@ -8,34 +8,34 @@ import (
 
 // CreditRequest goes from a caller's router to a callee's router, and asks for permission to send waiting calls to the
 // callee.
-type Ticket struct {
+type CreditRequest struct {
 	Procedure Procedure
 	Callee    uint64
-	Ticket    waiting.Ticket
+	Request   waiting.CreditRequest
 }
 
 // Frame implements Message.
-func (t Ticket) Frame() Frame {
+func (t CreditRequest) Frame() Frame {
 	return Frame{
-		Kind:      KindTicket,
+		Kind:      KindCreditRequest,
 		procedure: t.Procedure,
 		stamp:     t.Callee,
-		number:    uint64(t.Ticket.Calls),
-		seq:       uint64(t.Ticket.Bytes),
-		epoch:     uint64(t.Ticket.Waited),
-		reason:    t.Ticket.Reason,
-		bits:      bit(bitThird, t.Ticket.Settles),
-		origin:    uint64(t.Ticket.Flows),
-		flags:     uint8(t.Ticket.Occupancy),
+		number:    uint64(t.Request.Calls),
+		seq:       uint64(t.Request.Bytes),
+		epoch:     uint64(t.Request.Waited),
+		reason:    t.Request.Reason,
+		bits:      bit(bitThird, t.Request.Settles),
+		origin:    uint64(t.Request.Flows),
+		flags:     uint8(t.Request.Occupancy),
 	}
 }
 
-// Ticket returns the content of a frame of KindTicket.
-func (f *Frame) Ticket() Ticket {
-	return Ticket{
+// CreditRequest returns the content of a frame of KindCreditRequest.
+func (f *Frame) CreditRequest() CreditRequest {
+	return CreditRequest{
 		Procedure: f.procedure,
 		Callee:    f.stamp,
-		Ticket: waiting.Ticket{
+		Request: waiting.CreditRequest{
 			Calls:     int(f.number),
 			Bytes:     int(f.seq),
 			Waited:    time.Duration(f.epoch),

@@ -55,7 +55,7 @@ func examples(version int) []example {
 		}
 	}
 	declined := Request{Number: 0x11, Procedure: procedure, Details: details, Payload: payload}
-	ticket := waiting.Ticket{Calls: 7, Bytes: 900, Waited: time.Millisecond, Reason: waiting.Limit, Settles: true}
+	ticket := waiting.CreditRequest{Calls: 7, Bytes: 900, Waited: time.Millisecond, Reason: waiting.Limit, Settles: true}
 	calls := Numbers(nil).Add(0x11).Add(0x12)
 	all := []example{
 		{"call", call, 0},
@@ -89,7 +89,7 @@ func examples(version int) []example {
 		{"forwarded mark", Mark{Number: 0x11, Origin: 0x33}, 0},
 		{"load query", Load{Procedure: procedure, Asker: 0x33, Turn: rotation}, 0},
 		{"load", Load{Procedure: procedure, Turn: rotation, Load: registry.Load{Open: 7, Limit: 8}}, 0},
-		{"ticket", Ticket{Procedure: procedure, Callee: 0x44, Ticket: ticket}, 0},
+		{"ticket", CreditRequest{Procedure: procedure, Callee: 0x44, Request: ticket}, 0},
 		{"credit", Credit{Procedure: procedure, Callee: 0x44, Credit: waiting.Credit{Calls: 7, Reason: waiting.Busy}}, 0},
 		{"recall", Recall{Procedure: procedure, Last: 0x11, Origin: 0x33, To: 0x34}, 0},
 		{"recalled", Recalled{Procedure: procedure, Last: 0x11, Through: 0x33, To: 0x34, Reason: waiting.NotOwner}, 0},
@@ -167,7 +167,7 @@ func TestGoldenBytes(t *testing.T) {
 // These fields use slots that routers of 0.7.0 ignore, so they need no protocol of their own.
 func TestTicketsAndCreditsCarryTheFieldsOfAQueue(t *testing.T) {
 	for _, message := range []Message{
-		Ticket{Callee: 1, Ticket: waiting.Ticket{Calls: 7, Flows: 5, Occupancy: waiting.Unconfirmed}},
+		CreditRequest{Callee: 1, Request: waiting.CreditRequest{Calls: 7, Flows: 5, Occupancy: waiting.Unconfirmed}},
 		Credit{Callee: 1, Credit: waiting.Credit{Occupancy: waiting.Occupied}},
 	} {
 		var f Frame

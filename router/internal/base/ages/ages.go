@@ -20,7 +20,7 @@ const (
 	// can lose up to 1/precision of its age.
 	precision = 200
 	// listTTL is how long a received list of ages stays valid.
-	life = 10 * time.Second
+	listTTL = 10 * time.Second
 )
 
 // Call is a queued call that a stopping router has refused, for the client to repeat at another router.
@@ -90,7 +90,7 @@ func Decode(encoded []byte, now time.Time) (List, error) {
 // drops the entries before the match, whose calls the client has abandoned. A call without a match leaves the list
 // unchanged, since a client may make other calls to set up its session before it repeats the refused calls.
 func (l *List) Take(uri string, now time.Time) time.Time {
-	if now.Sub(l.received) > life {
+	if now.Sub(l.received) > listTTL {
 		l.runs = nil
 	}
 	at := slices.IndexFunc(l.runs, func(r run) bool { return r.Calls > 0 && string(r.URI) == uri })

@@ -34,7 +34,7 @@ func TestSuccessorGetsOnlyThePositionsOfItsPredecessor(t *testing.T) {
 		{"the first calls were canceled", "baa", 0, []int{5, 2, 0}},
 		{"another order", "aaab", 0, []int{9, 9, 2, 0}},
 		{"new calls of another procedure come between", "cacabac", 0, []int{0, 9, 0, 9, 5, 2, 0}},
-		{"too late", "a", life + 1, []int{0}},
+		{"too late", "a", listTTL + 1, []int{0}},
 	} {
 		ago := func(seconds time.Duration) time.Time { return sent.Add(-seconds * time.Second) }
 		list := transfer(t, []Call{{"b", ago(5)}, {"a", ago(2)}, {"a", ago(9)}, {"a", ago(9)}})
@@ -54,7 +54,7 @@ func TestListEndsWithItsLastCallOrItsLife(t *testing.T) {
 	used := transfer(t, []Call{{"a", sent}})
 	used.Take("a", received)
 	unused := transfer(t, []Call{{"a", sent}})
-	unused.Take("b", received.Add(life+1))
+	unused.Take("b", received.Add(listTTL+1))
 	if !used.Empty() || !unused.Empty() {
 		t.Errorf("the used list is empty: %t, and the expired one: %t", used.Empty(), unused.Empty())
 	}

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	first    = 2 << 10   // initial capacity of a Buffer's first piece
-	together = 32 << 10  // largest capacity of a piece of small frames
-	large    = 128 << 10 // least capacity of all other pieces
+	firstPieceSize = 2 << 10   // initial capacity of a Buffer's first piece
+	maxSmallPiece  = 32 << 10  // largest capacity of a piece of small frames
+	minLargePiece  = 128 << 10 // least capacity of all other pieces
 )
 
 // Buffer collects frames that wait to be written, in pieces. Small frames share a piece, which
@@ -56,14 +56,14 @@ var (
 
 // Fits reports whether n more bytes fit into the piece b.Last, which Room may have to grow first.
 func (b *Buffer) Fits(n int) bool {
-	return b.Last != nil && len(b.Last)+n <= max(cap(b.Last), together)
+	return b.Last != nil && len(b.Last)+n <= max(cap(b.Last), maxSmallPiece)
 }
 
 // Room makes room for n bytes at the end of Last, without copying much data.
 func (b *Buffer) Room(n int) {
 	if b.Fits(n) {
 		if need := len(b.Last) + n; need > cap(b.Last) {
-			b.Last = append(make([]byte, 0, power(need)), b.Last...)
+			b.Last = append(make([]byte, 0, nextPowerOfTwo(need)), b.Last...)
 		}
 		return
 	}
@@ -77,14 +77,14 @@ func (b *Buffer) Room(n int) {
 		}
 		b.cost = 0
 	}
-	if b.size == 0 && n <= together {
+	if b.size == 0 && n <= maxSmallPiece {
 		b.box = small.Get().(*[]byte)
-		if b.Last = (*b.box)[:0]; cap(b.Last) < max(n, first) {
-			b.Last = make([]byte, 0, power(max(n, first)))
+		if b.Last = (*b.box)[:0]; cap(b.Last) < max(n, firstPieceSize) {
+			b.Last = make([]byte, 0, nextPowerOfTwo(max(n, firstPieceSize)))
 		}
 		return
 	}
-	n = power(max(n, large))
+	n = nextPowerOfTwo(max(n, minLargePiece))
 	b.cost = n
 	b.Grown += n
 	if box, ok := sized[bits.Len(uint(n-1))].Get().(*[]byte); ok {
@@ -94,8 +94,8 @@ func (b *Buffer) Room(n int) {
 	b.box, b.Last = new([]byte), make([]byte, 0, n)
 }
 
-// power returns the smallest power of two that is at least n.
-func power(n int) int { return 1 << bits.Len(uint(n-1)) }
+// nextPowerOfTwo returns the smallest power of two that is at least n.
+func nextPowerOfTwo(n int) int { return 1 << bits.Len(uint(n-1)) }
 
 // Len returns the number of queued bytes.
 func (b *Buffer) Len() int { return b.size + len(b.Last) }
@@ -151,10 +151,10 @@ func (b *Buffer) last() Piece { return Piece{all: b.Last, box: b.box, cost: b.co
 func (p Piece) Return() {
 	n := cap(p.all)
 	switch {
-	case n <= together:
+	case n <= maxSmallPiece:
 		*p.box = p.all[:0]
 		small.Put(p.box)
-	case n >= large && n == power(n):
+	case n >= minLargePiece && n == nextPowerOfTwo(n):
 		*p.box = p.all[:0]
 		sized[bits.Len(uint(n-1))].Put(p.box)
 	}

@@ -33,7 +33,7 @@ type Via struct {
 	eventWork int32
 
 	received int
-	promised []Flusher
+	toFlush  []Flusher
 	now      Moment // when the current messages were read; 0 until Now is called
 	number   uint32
 	loop     Loop // nil unless the goroutine runs an event loop
@@ -93,7 +93,7 @@ func (v *Via) Busy() { v.received = 2 }
 
 // Promise registers a connection to be flushed by the next Flush. The caller must not register the connection again before
 // that.
-func (v *Via) Promise(f Flusher) { v.promised = append(v.promised, f) }
+func (v *Via) Promise(f Flusher) { v.toFlush = append(v.toFlush, f) }
 
 // Flush flushes the registered connections. The goroutine must call it before it reads again, and
 // when it ends. Before any other wait it calls BeforeWait.
@@ -101,11 +101,11 @@ func (v *Via) Flush() {
 	now := v.received <= 1 || v.loop != nil
 	v.received, v.now = 0, 0
 	v.eventWork = 0
-	for i, f := range v.promised {
-		v.promised[i] = nil
+	for i, f := range v.toFlush {
+		v.toFlush[i] = nil
 		f.Flush(now)
 	}
-	v.promised = v.promised[:0]
+	v.toFlush = v.toFlush[:0]
 }
 
 // writesAtOnce is how many connections WriteAll writes to before it yields the processor.
@@ -114,14 +114,14 @@ const writesAtOnce = 64
 // WriteAll is like Flush, but always writes to the connections from the calling goroutine, however many there are. It lets
 // other goroutines run in between.
 func (v *Via) WriteAll() {
-	for i, f := range v.promised {
+	for i, f := range v.toFlush {
 		f.Flush(true)
 		if i%writesAtOnce == writesAtOnce-1 {
 			runtime.Gosched()
 		}
 	}
-	clear(v.promised)
-	v.promised = v.promised[:0]
+	clear(v.toFlush)
+	v.toFlush = v.toFlush[:0]
 	v.Flush()
 }
 
@@ -159,8 +159,8 @@ func (v *Via) EnterLoop(loop Loop) { v.loop = loop }
 
 // LeaveLoop reverts EnterLoop. It appends the registered connections to dst, for the loop to flush.
 func (v *Via) LeaveLoop(dst []Flusher) []Flusher {
-	dst = append(dst, v.promised...)
-	clear(v.promised)
-	v.promised, v.received, v.now, v.loop = v.promised[:0], 0, 0, nil
+	dst = append(dst, v.toFlush...)
+	clear(v.toFlush)
+	v.toFlush, v.received, v.now, v.loop = v.toFlush[:0], 0, 0, nil
 	return dst
 }

@@ -10,14 +10,14 @@ package budget
 // fields are compared with the used bytes of the budget's parent.
 type ceiling struct {
 	// maxUsed is the parent budget's usage, in bytes, up to which the realm's floor is honored.
-	most int64
+	maxUsed int64
 	// shared is the parent budget's usage at which the reserve for floors begins. Up to that usage, the reserve has room for
 	// the floors of all realms.
 	shared int64
 }
 
 // unservedCeiling disables the floor (the guaranteed memory) of a realm that the router does not serve.
-var undecided = &ceiling{shared: -1}
+var unservedCeiling = &ceiling{shared: -1}
 
 // belowCeiling reports whether b may use its floor (its guaranteed memory) for n more bytes. It removes the ceiling for good
 // once the parent has room for all floors.
@@ -30,7 +30,7 @@ func (b *Budget) belowCeiling(n int64) bool {
 	if used <= c.shared {
 		b.ceiling.CompareAndSwap(c, nil)
 	}
-	return used+n <= c.most
+	return used+n <= c.maxUsed
 }
 
 // assureFloors removes the ceilings of budgets, which must share one parent, if the reserve has room for all their floors.
@@ -50,8 +50,8 @@ func assureFloors(budgets []*Budget, shared, reserve int64) {
 	if len(waiting) == 0 {
 		return
 	}
-	c := &ceiling{most: shared + reserve - assured, shared: shared}
-	if waiting[0].parent.Used()+wanted <= c.most {
+	c := &ceiling{maxUsed: shared + reserve - assured, shared: shared}
+	if waiting[0].parent.Used()+wanted <= c.maxUsed {
 		c = nil
 	}
 	for _, b := range waiting {

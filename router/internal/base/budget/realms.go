@@ -84,9 +84,9 @@ func (r *Realms) get(name string) *Realm {
 	if realm == nil {
 		realm = &Realm{Cap: New(0, nil)}
 		realm.Calls = NewCapped(r.calls, realm.Cap)
-		realm.Lasting = &Share{of: r.router, all: r.lasting, bytes: NewCapped(r.lasting, realm.Cap)}
-		realm.Calls.ceiling.Store(undecided)
-		realm.Lasting.bytes.ceiling.Store(undecided)
+		realm.Lasting = &Share{router: r.router, all: r.lasting, bytes: NewCapped(r.lasting, realm.Cap)}
+		realm.Calls.ceiling.Store(unservedCeiling)
+		realm.Lasting.bytes.ceiling.Store(unservedCeiling)
 		r.byName[name] = realm
 		r.resize(realm)
 	}
@@ -115,13 +115,13 @@ func (r *Realms) Resize() {
 			calls = append(calls, realm.Calls)
 			lasting = append(lasting, realm.Lasting.bytes)
 		} else {
-			realm.Calls.ceiling.Store(undecided)
-			realm.Lasting.bytes.ceiling.Store(undecided)
+			realm.Calls.ceiling.Store(unservedCeiling)
+			realm.Lasting.bytes.ceiling.Store(unservedCeiling)
 		}
 	}
 	reserve := r.router.Limit() / floorsPart
 	assureFloors(calls, r.calls.Limit()+r.calls.Limit()/reservePart, reserve)
-	assureFloors(lasting, r.router.Limit()/shareMost, reserve)
+	assureFloors(lasting, r.router.Limit()/maxShareDivisor, reserve)
 }
 
 // resize sets a realm's floors (its guaranteed memory), and the part of its cap that calls may use. Called with mu held.

@@ -17,25 +17,25 @@ func (errCapped) Unwrap() error { return ErrFull }
 const (
 	// maxShareDivisor limits a Share to half of the router's budget, and to half of its realm's cap. The rest is for calls
 	// and messages.
-	shareMost = 2
+	maxShareDivisor = 2
 	// minShareDivisor guarantees a Share an eighth of its budget or of its realm's cap.
-	shareLeast = 8
+	minShareDivisor = 8
 )
 
 // Share is the part of a budget for long-lived data: registrations, subscriptions and testaments. It has a maximum, so that
 // it cannot use up the memory for calls and messages. It also has a minimum, so that queued calls cannot prevent the
 // registration that they wait for. It is safe for concurrent use. A nil *Share has no limit.
 type Share struct {
-	of    *Budget // the router's root budget
-	all   *Budget // the total of the shares of all realms
-	bytes *Budget // this share's usage; either all or a child of all
+	router *Budget // the router's root budget
+	all    *Budget // the total of the shares of all realms
+	bytes  *Budget // this share's usage; either all or a child of all
 }
 
 // NewShare returns a Share of a budget that is not divided among realms. The budget may be nil.
 func NewShare(of *Budget) *Share {
 	bytes := New(0, of)
-	bytes.floor.Store(of.Limit() / shareLeast)
-	return &Share{of: of, all: bytes, bytes: bytes}
+	bytes.floor.Store(of.Limit() / minShareDivisor)
+	return &Share{router: of, all: bytes, bytes: bytes}
 }
 
 // Take reserves bytes. If they do not fit, it returns ErrFull or an error that wraps it.
@@ -46,15 +46,15 @@ func (s *Share) Take(bytes int) error {
 	n := int64(bytes)
 	used := s.bytes.Used() + n
 	if most := s.bytes.realmCap.Limit(); most > 0 {
-		if used > most/shareMost || used > most/shareLeast && s.bytes.realmCap.Used()+n > most {
+		if used > most/maxShareDivisor || used > most/minShareDivisor && s.bytes.realmCap.Used()+n > most {
 			return errCapped{}
 		}
 	}
-	limit := s.of.Limit()
+	limit := s.router.Limit()
 	switch {
 	case limit == 0 || used <= s.bytes.floor.Load() && s.bytes.belowCeiling(n):
 		s.bytes.Force(bytes)
-	case s.all.Used()+n > limit/shareMost, s.bytes.Take(bytes) != nil:
+	case s.all.Used()+n > limit/maxShareDivisor, s.bytes.Take(bytes) != nil:
 		return ErrFull
 	}
 	return nil

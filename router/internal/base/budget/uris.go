@@ -5,31 +5,31 @@ import (
 	"sync/atomic"
 )
 
-// eachURI is the average size in bytes that a session's URIs may have when the session is at its limit of
+// bytesPerURI is the average size in bytes that a session's URIs may have when the session is at its limit of
 // registrations or subscriptions.
-const eachURI = 1 << 10
+const bytesPerURI = 1 << 10
 
 // URIs limits the total size of the URIs of a session's registrations or subscriptions. It is safe for concurrent use.
 type URIs struct {
 	bytes *Budget // the total length of the session's URIs
 	share *Share
 	// itemSize is the memory that a registration or subscription needs besides its URI. items is the number of them.
-	each  int
-	items atomic.Int64
-	kind  string
-	limit string
+	itemSize int
+	items    atomic.Int64
+	kind     string
+	limit    string
 }
 
 // NewURIs returns a URIs with room for maxItems URIs of average size, or without a limit if maxItems is 0. The memory is
 // also charged to share. For error messages, kind names the items, and limit names the option that sets maxItems.
-func NewURIs(most int, share *Share, kind, limit string) *URIs {
-	return &URIs{bytes: New(int64(most)*eachURI, nil), share: share, kind: kind, limit: limit}
+func NewURIs(maxItems int, share *Share, kind, limit string) *URIs {
+	return &URIs{bytes: New(int64(maxItems)*bytesPerURI, nil), share: share, kind: kind, limit: limit}
 }
 
 // WithItemSize charges the share an additional bytes for each URI, to cover its registration or subscription. It returns u,
 // which must be unused.
 func (u *URIs) WithItemSize(bytes int) *URIs {
-	u.each = bytes
+	u.itemSize = bytes
 	return u
 }
 
@@ -39,7 +39,7 @@ func (u *URIs) Take(uri string) error {
 		return fmt.Errorf("the URIs of the %s of this session may have %d bytes in total, 1 KiB for each that %s allows: remove some, or use a pattern",
 			u.kind, u.bytes.Limit(), u.limit)
 	}
-	if err := u.share.Take(len(uri) + u.each); err != nil {
+	if err := u.share.Take(len(uri) + u.itemSize); err != nil {
 		u.bytes.Give(len(uri))
 		return err
 	}
@@ -50,7 +50,7 @@ func (u *URIs) Take(uri string) error {
 // Give releases the memory that Take reserved for uri.
 func (u *URIs) Give(uri string) {
 	u.bytes.Give(len(uri))
-	u.share.Give(len(uri) + u.each)
+	u.share.Give(len(uri) + u.itemSize)
 	u.items.Add(-1)
 }
 
@@ -59,6 +59,6 @@ func (u *URIs) Close() {
 	if u != nil {
 		all := int(u.bytes.Used())
 		u.bytes.Give(all)
-		u.share.Give(all + u.each*int(u.items.Swap(0)))
+		u.share.Give(all + u.itemSize*int(u.items.Swap(0)))
 	}
 }

@@ -11,7 +11,7 @@ import (
 const copyChunk = 64 << 10
 
 // copying limits concurrent large copies to half of the processors, so that the others stay free for small messages.
-var copying = make(semaphore.Places, runtime.NumCPU())
+var copying = make(semaphore.Permits, runtime.NumCPU())
 
 // Resize returns a new buffer of the given size that begins with b. The first use of megabytes of memory can
 // take tens of milliseconds. A plain copy cannot be preempted meanwhile, and so stops the whole

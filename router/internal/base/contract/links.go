@@ -4,7 +4,7 @@ import "time"
 
 // GracePeriodLink is an optional interface of a registry.Link. It reports how long the other router tolerates this router's
 // silence.
-type PatientLink interface {
+type GracePeriodLink interface {
 	// PatientUntil returns the time until which the other router keeps the link even if this process does not run.
 	PatientUntil() time.Time
 }

@@ -48,17 +48,17 @@ func (c cgroup) millicores() int64 {
 		quota = c.read("cpu.cfs_quota_us")
 		period = c.read("cpu.cfs_period_us")
 	}
-	if number(period) <= 0 {
+	if parseIntOrZero(period) <= 0 {
 		return 0
 	}
-	return max(0, number(quota)*1000/number(period))
+	return max(0, parseIntOrZero(quota)*1000/parseIntOrZero(period))
 }
 
 // throttledPeriods returns in how many periods of the scheduler the group has used up its limit.
 func (c cgroup) throttledPeriods() int64 {
 	for line := range strings.Lines(c.read("cpu.stat")) {
 		if value, found := strings.CutPrefix(line, "nr_throttled "); found {
-			return number(value)
+			return parseIntOrZero(value)
 		}
 	}
 	return 0
@@ -73,7 +73,7 @@ func readText(root fs.FS, name string) string {
 }
 
 // parseIntOrZero parses a decimal integer. It returns 0 for any other text, such as "max".
-func number(text string) int64 {
+func parseIntOrZero(text string) int64 {
 	n, _ := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 	return n
 }

@@ -43,7 +43,7 @@ type Monitor struct {
 	sampledAt   time.Time
 	episodeFrom time.Time // when the latest episode of throttling began
 	throttledAt time.Time // when the counter of throttled periods last grew
-	shortAt     time.Time // when the limit was last found too low
+	shortageAt  time.Time // when the limit was last found too low
 }
 
 // limit is one sample of a cgroup's CPU limit and its count of throttled periods. The zero value means no limit.
@@ -75,7 +75,7 @@ func (m *Monitor) Shortage() string {
 	m.sample()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if time.Since(m.shortAt) >= reportFor {
+	if time.Since(m.shortageAt) >= reportFor {
 		return ""
 	}
 	return fmt.Sprintf("its CPU limit of %dm throttled it within the last ten minutes for so long that calls and heartbeats were late", m.limit.millicores)
@@ -116,7 +116,7 @@ func (m *Monitor) sample() {
 			return // another goroutine has found a new limit meanwhile
 		}
 		m.limit = current
-		m.shortAt = time.Time{}
+		m.shortageAt = time.Time{}
 		if current.throttled > 0 && !before.IsZero() {
 			m.throttledAt = now
 			m.episodeFrom = now
@@ -140,6 +140,6 @@ func (m *Monitor) noteThrottled(from, to time.Time, periods int64) {
 		return
 	}
 	if to.Sub(from) >= longStall || to.Sub(m.episodeFrom) >= longEpisode {
-		m.shortAt = to
+		m.shortageAt = to
 	}
 }

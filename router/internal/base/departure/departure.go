@@ -26,7 +26,7 @@ const (
 	// are shorter.
 	maxAttempt = 2 * time.Second
 	// minRetryDelay is the minimum time between two attempts to make the session idle.
-	rest = 1500 * time.Millisecond
+	minRetryDelay = 1500 * time.Millisecond
 	// LastAttempt is how long before the drain deadline the session stops getting new invocations, except for possible
 	// callbacks: see finish.
 	LastAttempt = 2500 * time.Millisecond
@@ -56,13 +56,13 @@ type Workload struct {
 
 // Departure tracks the attempts to make one session idle, so that it can be closed. It is not safe for concurrent use.
 type Departure struct {
-	session  Session
-	deadline time.Time
-	last     time.Time
+	session        Session
+	deadline       time.Time
+	finalAttemptAt time.Time
 	// retriesEnd is when ordinary attempts end at the latest, so that waiting calls are served before the final attempt
 	// begins.
-	lastRest time.Time
-	repeats  bool
+	retriesEnd time.Time
+	repeats    bool
 
 	registrations map[wamp.ID]*registration
 
@@ -76,8 +76,8 @@ type Departure struct {
 // calls after it reconnects. For other clients, the first attempt holds no calls.
 func New(s Session, now, deadline time.Time, repeats bool) *Departure {
 	last := deadline.Add(-min(LastAttempt, deadline.Sub(now)/2))
-	lastRest := last.Add(-min(blockingAge, last.Sub(now)/10))
-	return &Departure{session: s, deadline: deadline, last: last, lastRest: lastRest, repeats: repeats}
+	retriesEnd := last.Add(-min(blockingAge, last.Sub(now)/10))
+	return &Departure{session: s, deadline: deadline, finalAttemptAt: last, retriesEnd: retriesEnd, repeats: repeats}
 }
 
 // Step is called every few milliseconds until it reports true. Then the session has no open call, all
@@ -91,7 +91,7 @@ func (d *Departure) Step(now time.Time) bool {
 		d.session.Hold(true)
 		calls, invocations = d.session.Open()
 		return calls+invocations == 0
-	case !now.Before(d.last):
+	case !now.Before(d.finalAttemptAt):
 		d.finish(now, calls)
 		d.session.Hold(invocations == 0)
 	case long || now.Before(d.next):
@@ -112,7 +112,7 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 			r = &registration{}
 			r.begin(w, now)
 		}
-		r.observe(w, now, d.last)
+		r.observe(w, now, d.finalAttemptAt)
 		r.streams = w.Streams
 		r.short = w.Latest.areShort()
 		// The margin is needed because serve reconsiders the pauses only once per blockingAge.
@@ -143,9 +143,9 @@ func (d *Departure) try(now time.Time, invocations int) {
 		// Add jitter, so that sessions that call each other do not begin and abandon their attempts at the same times.
 		d.attempt, d.until = now, now.Add(min(blockingAge<<min(d.failed, 2), maxAttempt)+blockingAge/2+rand.N(blockingAge/2))
 	}
-	if !now.Before(d.until) || !now.Before(d.lastRest) {
+	if !now.Before(d.until) || !now.Before(d.retriesEnd) {
 		d.failed++
-		d.next, d.review = now.Add(rest+rand.N(rest)), now
+		d.next, d.review = now.Add(minRetryDelay+rand.N(minRetryDelay)), now
 		d.serve(now)
 		return
 	}

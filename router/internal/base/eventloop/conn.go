@@ -30,7 +30,7 @@ type Conn struct {
 	fd            int    // used with mu or out.mu held
 	local, remote net.Addr
 	reader        Reader
-	queued        *Conn // the next connection in a queue; guarded by that queue's lock
+	nextInQueue   *Conn // the next connection in a queue; guarded by that queue's lock
 	hungUp        atomic.Bool
 
 	mu       sync.Mutex

@@ -13,8 +13,8 @@ func AssignedProcessors() int {
 
 // assigned returns usable if it results from a CPU limit or from the GOMAXPROCS setting, and otherwise 0. It relies on the
 // Go runtime, which lowers GOMAXPROCS to the container's CPU limit.
-func assigned(usable, ofNode int, setting string) int {
-	if usable < ofNode || setting != "" {
+func assigned(usable, nodeCPUs int, setting string) int {
+	if usable < nodeCPUs || setting != "" {
 		return usable
 	}
 	return 0

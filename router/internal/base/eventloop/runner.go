@@ -10,7 +10,7 @@ import (
 
 const (
 	// longPass is how long a pass of the loop may take before another goroutine is started to help.
-	longTurn = time.Millisecond
+	longPass = time.Millisecond
 	// yieldEvery is how often the loop's goroutines call runtime.Gosched while they occupy all processors.
 	yieldEvery = 500 * time.Microsecond
 )
@@ -52,8 +52,8 @@ func (r *runner) run() {
 		default:
 			r.poll()
 			now = backlog.Now()
-			r.countTurn()
-			r.beginTurn(now)
+			r.countPass()
+			r.beginPass(now)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func (r *runner) finished() bool {
 // step runs one step, and reports whether the goroutine still runs the loop. Called with mu held.
 // It returns with mu held when it reports true.
 func (r *runner) step(c *Conn, now backlog.Moment) bool {
-	yield := time.Duration(now-r.checked) > yieldEvery && r.checkTurn(now)
+	yield := time.Duration(now-r.checked) > yieldEvery && r.checkPass(now)
 	r.mu.Unlock()
 	if yield {
 		runtime.Gosched()
@@ -98,12 +98,12 @@ func (r *runner) step(c *Conn, now backlog.Moment) bool {
 
 // checkPass starts another goroutine if the current pass has taken longer than longPass. It reports whether the loop's
 // goroutines already occupy all processors. Called with mu held.
-func (r *runner) checkTurn(now backlog.Moment) bool {
+func (r *runner) checkPass(now backlog.Moment) bool {
 	r.checked = now
 	if r.runners >= runtime.GOMAXPROCS(0) {
 		return true
 	}
-	if time.Duration(now-r.began) > longTurn && !r.empty() {
+	if time.Duration(now-r.began) > longPass && !r.empty() {
 		r.addRunner()
 	}
 	return false

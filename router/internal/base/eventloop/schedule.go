@@ -16,7 +16,7 @@ type schedule struct {
 	// thousands can end at once. So only a few of these connections join each pass, and new input overtakes the rest.
 	leaving queue
 
-	turn  *queue // the current pass's queue, fresh or busy; nil between passes
+	pass  *queue // the current pass's queue, fresh or busy; nil between passes
 	steps int    // steps left in the current pass
 	began backlog.Moment
 	share time.Duration // the time allowed for the next pass over busy; 0 after such a pass
@@ -28,7 +28,7 @@ type schedule struct {
 const gatherFor = 150 * time.Microsecond
 
 // leavingPerPass is how many closed connections get a step in one pass of the loop.
-const leavingPerTurn = 2
+const leavingPerPass = 2
 
 // stepped updates gatherUntil after a step that began at now and returned next. first is true if no output was waiting
 // before the step.
@@ -59,31 +59,31 @@ func (s *schedule) push(c *Conn, next Next) {
 func (s *schedule) empty() bool { return s.fresh.n+s.busy.n+s.leaving.n == 0 }
 
 // beginPass chooses the connections for the next pass of the loop.
-func (s *schedule) beginTurn(now backlog.Moment) {
-	for range min(s.leaving.n, leavingPerTurn) {
+func (s *schedule) beginPass(now backlog.Moment) {
+	for range min(s.leaving.n, leavingPerPass) {
 		s.fresh.push(s.leaving.pop())
 	}
-	s.turn = &s.fresh
+	s.pass = &s.fresh
 	if s.busy.n > 0 && (s.share > 0 || s.fresh.n == 0) {
-		s.turn = &s.busy
+		s.pass = &s.busy
 	}
-	s.steps, s.began = s.turn.n, now
+	s.steps, s.began = s.pass.n, now
 }
 
 // next returns the next connection of the current pass, or nil when the pass is over.
 func (s *schedule) next(now backlog.Moment) *Conn {
-	if s.turn == nil {
+	if s.pass == nil {
 		return nil
 	}
 	took := time.Duration(now - s.began)
-	if s.steps > 0 && (s.turn == &s.fresh || took <= s.share) {
+	if s.steps > 0 && (s.pass == &s.fresh || took <= s.share) {
 		s.steps--
-		return s.turn.pop()
+		return s.pass.pop()
 	}
-	if s.share = 0; s.turn == &s.fresh {
+	if s.share = 0; s.pass == &s.fresh {
 		s.share = max(took, 1)
 	}
-	s.turn, s.steps = nil, 0
+	s.pass, s.steps = nil, 0
 	return nil
 }
 
@@ -97,14 +97,14 @@ func (q *queue) push(c *Conn) {
 	if q.n++; q.n == 1 {
 		q.first = c
 	} else {
-		q.last.queued = c
+		q.last.nextInQueue = c
 	}
 	q.last = c
 }
 
 func (q *queue) pop() *Conn {
 	c := q.first
-	q.first, c.queued = c.queued, nil
+	q.first, c.nextInQueue = c.nextInQueue, nil
 	if q.n--; q.n == 0 {
 		q.last = nil
 	}

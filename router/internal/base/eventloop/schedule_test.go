@@ -10,7 +10,7 @@ import (
 // turnOf runs a turn whose steps take the given time each, and returns the ids of its connections.
 func turnOf(s *schedule, each backlog.Moment) (ids []uint64) {
 	now := backlog.Moment(1)
-	s.beginTurn(now)
+	s.beginPass(now)
 	for c := s.next(now); c != nil; c = s.next(now) {
 		ids, now = append(ids, c.id), now+each
 	}

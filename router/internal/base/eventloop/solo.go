@@ -12,7 +12,7 @@ import (
 const (
 	// calmPasses is the number of consecutive passes with at most one step, after which connections may leave the loop and
 	// wait in Go's poller.
-	calmTurns = 64
+	calmPasses = 64
 	// maxSolo is how many connections may wait in Go's poller instead of the loop. The others stay, so that the loop notices
 	// when the load grows.
 	maxSolo = 4
@@ -30,10 +30,10 @@ type solo struct {
 }
 
 // countPass increments l.calm if the next pass has at most one step, and otherwise resets it. Called with mu held.
-func (l *Loop) countTurn() {
+func (l *Loop) countPass() {
 	if l.fresh.n > 1 || l.busy.n > 0 {
 		l.calm.Store(0)
-	} else if l.calm.Load() < calmTurns {
+	} else if l.calm.Load() < calmPasses {
 		l.calm.Add(1)
 	}
 }
@@ -44,7 +44,7 @@ func (c *Conn) BeginSolo(large bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	l := c.loop
-	if c.closed || c.expired || c.deadline != nil || !large && l.calm.Load() < calmTurns {
+	if c.closed || c.expired || c.deadline != nil || !large && l.calm.Load() < calmPasses {
 		return false
 	}
 	if n := l.solos.Add(1); n <= maxSolo || large && n <= maxLarge {
@@ -64,7 +64,7 @@ func (c *Conn) ReadSolo(read func(uintptr) bool) bool {
 	c.mu.Lock()
 	s := c.solo
 	c.mu.Unlock()
-	return s != nil && (s.large || c.loop.calm.Load() >= calmTurns) && s.raw.Read(read) == nil
+	return s != nil && (s.large || c.loop.calm.Load() >= calmPasses) && s.raw.Read(read) == nil
 }
 
 // EndSolo reverts BeginSolo, so that the event loop watches the input again. Any goroutine may call it, but not from within

@@ -14,7 +14,7 @@ const (
 	maxResponses = 3
 	// reuseFor is how long after its creation a response is also sent to new requests, provided that a client is still
 	// reading it.
-	fresh = time.Second
+	reuseFor = time.Second
 	// readWithin is the time that a client has to read a response, which stays in memory meanwhile.
 	readWithin = 30 * time.Second
 )
@@ -82,7 +82,7 @@ func (h *scrapeHandler) acquire(request *http.Request) *response {
 		}
 		select {
 		case <-h.freed:
-		case <-time.After(fresh):
+		case <-time.After(reuseFor):
 		case <-request.Context().Done():
 			return nil
 		}
@@ -96,7 +96,7 @@ func (h *scrapeHandler) findOrMake(request *http.Request, variant string, arrive
 	for _, r := range slices.Backward(h.responses) {
 		// Near maxResponses, reuse older responses too, so that stalled readers of one format leave room for another format.
 		crowded := len(h.responses) >= maxResponses-1 && arrived.Sub(r.madeAt) < readWithin
-		if r.variant == variant && (arrived.Sub(r.madeAt) < fresh || crowded) {
+		if r.variant == variant && (arrived.Sub(r.madeAt) < reuseFor || crowded) {
 			r.readers++
 			return r
 		}

@@ -53,7 +53,7 @@ func (h *Histogram) Observe(d time.Duration) {
 		return
 	}
 	h.addSeconds(seconds)
-	at := position(seconds)
+	at := bucketIndex(seconds)
 	some := h.buckets[at/line].Load()
 	if some == nil {
 		h.buckets[at/line].CompareAndSwap(nil, new([line]atomic.Uint64))
@@ -71,8 +71,8 @@ func (h *Histogram) addSeconds(seconds float64) {
 	}
 }
 
-// position returns the bucket of a duration above ZeroThreshold. A bucket includes its upper bound.
-func position(seconds float64) int {
+// bucketIndex returns the bucket of a duration above ZeroThreshold. A bucket includes its upper bound.
+func bucketIndex(seconds float64) int {
 	bits := math.Float64bits(seconds) - 1
 	at := (int(bits>>52) - 1023 - lowest) * perOctave
 	for _, bound := range bounds {

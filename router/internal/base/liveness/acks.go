@@ -26,12 +26,12 @@ type acks struct {
 	waiting  bool            // true if a segment, probe or ping is unanswered
 	// silence is the time since waiting became true. It starts earlier if retransmission timeouts reveal the age of the
 	// unanswered segment.
-	silence time.Duration
-	overdue time.Duration // time since suspect became true
-	suspect bool          // true once a sample has shown minAttempts unanswered attempts
-	sent    uint32        // TCPState.Sent of the previous sample
-	further int           // number of samples during the silence in which Sent grew
-	due     time.Duration // time left until the host is unreachable; 0 if unknown
+	silence        time.Duration
+	overdue        time.Duration // time since suspect became true
+	suspect        bool          // true once a sample has shown minAttempts unanswered attempts
+	sent           uint32        // TCPState.Sent of the previous sample
+	sendsInSilence int           // number of samples during the silence in which Sent grew
+	due            time.Duration // time left until the host is unreachable; 0 if unknown
 	// unreachable stays set until the host answers.
 	unreachable bool
 }
@@ -47,13 +47,13 @@ func (a *acks) observe(s socket.TCPState, elapsed time.Duration) {
 	if a.waiting {
 		a.silence += elapsed
 		if s.Sent != a.sent && s.WindowOpen {
-			a.further++
+			a.sendsInSilence++
 		}
 	}
 	a.segments, a.sent, a.due = s.Segments, s.Sent, 0
 	// Each new segment postpones the kernel's retransmissions. So count new segments as attempts too: the peer would have
 	// acknowledged any that arrived.
-	attempts := max(a.attempts(s), a.further)
+	attempts := max(a.attempts(s), a.sendsInSilence)
 	a.waiting = a.waiting || attempts > 0
 	if attempts < minAttempts {
 		return

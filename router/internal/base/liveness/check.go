@@ -16,7 +16,7 @@ const (
 	// probeAfter is how long a callee whose open calls could go to another callee may have nothing to acknowledge before it
 	// is probed. The value selects the second check, even if that check comes a little early. So the failure of a host is
 	// noticed within three intervals plus minSilence, and the take-over ends within 1.5 s.
-	elicitAfter = interval * 3 / 2
+	probeAfter = interval * 3 / 2
 	// limitsEvery is how often Callee.Limits is read again.
 	limitsEvery = 500 * time.Millisecond
 	// probesPerLimit is how many keep-alive probes are sent in Limits.Unreachable, at most one a second.
@@ -35,22 +35,22 @@ const (
 // check holds the state of the periodic liveness checks of one callee. It belongs to the Monitor's goroutine.
 type check struct {
 	*Watch
-	last      time.Time // when run was last called
-	limits    Limits
-	limitsAge time.Duration
-	acks      acks
-	received  uint32        // TCPState.Received of the previous sample
-	idle      time.Duration // time since a replaceable callee last had data to acknowledge
-	probes    time.Duration // the current interval of TCP keep-alive; 0 for the default
-	pinged    bool
-	quiet     time.Duration // time since the ping if pinged, and otherwise since the last input
+	last       time.Time // when run was last called
+	limits     Limits
+	limitsAge  time.Duration
+	ackTracker acks
+	received   uint32        // TCPState.Received of the previous sample
+	idle       time.Duration // time since a replaceable callee last had data to acknowledge
+	probes     time.Duration // the current interval of TCP keep-alive; 0 for the default
+	pinged     bool
+	quiet      time.Duration // time since the ping if pinged, and otherwise since the last input
 	// sinceInput is the time since the last input, even for a callee that is never pinged.
 	sinceInput time.Duration
 	// sinceSample is the time since the last sample of the TCP state.
 	sinceSample time.Duration
 	// settled is true if the callee has limits, and the last sample showed no unanswered output, call, ping or probe.
-	settled bool
-	doubted doubted
+	settled   bool
+	suspicion suspectState
 	// unreachable is the last argument of Callee.SetUnreachable.
 	unreachable bool
 }
@@ -58,7 +58,7 @@ type check struct {
 // run checks the callee once, and reports whether it needs another check.
 func (c *check) run(elapsed time.Duration) bool {
 	if c.conn.Watch() != c.Watch {
-		c.acks = acks{}
+		c.ackTracker = acks{}
 		c.probeEvery(0) // restore the default keep-alive, since the connection may get another session
 		return false
 	}
@@ -85,12 +85,12 @@ func (c *check) run(elapsed time.Duration) bool {
 	}
 	replaceable := isTCP && !pending && c.callee.Replaceable()
 	if isTCP {
-		c.acks.observe(state, elapsed)
-		c.elicit(replaceable, elapsed)
+		c.ackTracker.observe(state, elapsed)
+		c.sendProbe(replaceable, elapsed)
 	}
 	answered := input || state.Received != c.received
-	c.weighDoubt(answered, elapsed)
-	c.setUnreachable(c.acks.unreachable || c.doubted.isUnreachable())
+	c.updateSuspicion(answered, elapsed)
+	c.setUnreachable(c.ackTracker.unreachable || c.suspicion.isUnreachable())
 	if c.unreachable {
 		c.callee.PassOver()
 	}
@@ -101,9 +101,9 @@ func (c *check) run(elapsed time.Duration) bool {
 		c.conn.Drop(why)
 		return false
 	}
-	inDoubt := c.doubted.doubt != NoDoubt
-	c.settled = c.limits != (Limits{}) && !inDoubt && !unacknowledged && !c.pinged && !c.acks.waiting && !c.callee.Working()
-	return pending || replaceable || inDoubt || c.acks.unreachable || c.limits != (Limits{}) || c.probes != 0 ||
+	suspected := c.suspicion.level != NoDoubt
+	c.settled = c.limits != (Limits{}) && !suspected && !unacknowledged && !c.pinged && !c.ackTracker.waiting && !c.callee.Working()
+	return pending || replaceable || suspected || c.ackTracker.unreachable || c.limits != (Limits{}) || c.probes != 0 ||
 		!c.state.CompareAndSwap(checked, resting)
 }
 
@@ -133,18 +133,18 @@ func (c *check) needsNoSample() bool {
 
 // sendProbe pings the callee or adjusts TCP keep-alive, so that the callee's host has something to acknowledge. Otherwise
 // the host could fail unnoticed while the callee is idle or works on a long call.
-func (c *check) elicit(replaceable bool, elapsed time.Duration) {
+func (c *check) sendProbe(replaceable bool, elapsed time.Duration) {
 	probes := c.idleProbes()
 	switch c.idle += elapsed; {
 	case !replaceable:
 		c.idle = 0
-	case c.idle < elicitAfter:
+	case c.idle < probeAfter:
 	case c.conn.CanPing(): // unlike a keep-alive probe, a ping is retransmitted quickly
 		c.idle = 0
 		c.conn.Ping()
-		c.acks.waiting = true // the silence begins now, and not with the next sample
+		c.ackTracker.waiting = true // the silence begins now, and not with the next sample
 	default:
-		probes = elicitAfter
+		probes = probeAfter
 	}
 	c.probeEvery(probes)
 }
@@ -154,7 +154,7 @@ func (c *check) idleProbes() time.Duration {
 	switch {
 	case c.limits.Unreachable != 0 || !c.limits.Probed:
 		return c.limits.Unreachable / probesPerLimit
-	case c.acks.unreachable:
+	case c.ackTracker.unreachable:
 		return lostProbeEvery
 	}
 	return idleProbeEvery
@@ -163,7 +163,7 @@ func (c *check) idleProbes() time.Duration {
 func (c *check) probeEvery(interval time.Duration) {
 	// Do not restore the default keep-alive while probes are unanswered. With the default probe count, the kernel would
 	// close a connection that has just missed many probes.
-	if interval != c.probes && (interval != 0 || !c.acks.waiting) {
+	if interval != c.probes && (interval != 0 || !c.ackTracker.waiting) {
 		c.probes = interval
 		c.conn.ProbeEvery(interval)
 	}
@@ -195,9 +195,9 @@ func (c *check) idlePingAfter() time.Duration {
 
 // due returns how long after the last check the callee's silence will reach a limit, or 0 if no limit is approaching.
 func (c *check) due() time.Duration {
-	due := c.acks.due
-	if c.acks.unreachable {
-		due = max(0, c.limits.Unreachable-c.acks.silence)
+	due := c.ackTracker.due
+	if c.ackTracker.unreachable {
+		due = max(0, c.limits.Unreachable-c.ackTracker.silence)
 	}
 	if c.pinged && c.conn.Reading() {
 		due = stricter(due, c.limits.Unresponsive-c.quiet)
@@ -208,10 +208,10 @@ func (c *check) due() time.Duration {
 // exceeded returns the reason for ending the session if the callee's silence has exceeded a limit, and otherwise "".
 func (c *check) exceeded() string {
 	switch l := c.limits; {
-	case l.Unreachable > 0 && c.acks.unreachable && c.acks.silence >= l.Unreachable:
+	case l.Unreachable > 0 && c.ackTracker.unreachable && c.ackTracker.silence >= l.Unreachable:
 		return fmt.Sprintf("the callee's host acknowledged nothing for %v (failover.unreachableAfter)", l.Unreachable)
 	case c.pinged && c.quiet >= l.Unresponsive:
 		return fmt.Sprintf("the callee did not answer a ping within %v (failover.unresponsiveAfter)", l.Unresponsive)
 	}
-	return c.doubted.exceeded(c.limits)
+	return c.suspicion.exceeded(c.limits)
 }

@@ -28,37 +28,37 @@ const ObstructionLimit = 10 * time.Second
 // SetDoubt sets the level of suspicion against a callee that has been pinged. It must be reset to NoDoubt when the callee
 // answers.
 func (w *Watch) SetDoubt(d Doubt) {
-	if w != nil && Doubt(w.doubt.Swap(uint32(d))) != d {
+	if w != nil && Doubt(w.suspicionLevel.Swap(uint32(d))) != d {
 		w.Wake()
 	}
 }
 
 // suspectState tracks the silence of a callee that was pinged because its instance has another session.
-type doubted struct {
-	doubt Doubt
+type suspectState struct {
+	level Doubt
 	// silence is how long the callee has not answered. It excludes the time in which the router was not reading the
 	// connection.
 	silence time.Duration
 }
 
 // updateSuspicion adds elapsed to the silence of a callee under suspicion, or resets the silence if the callee has answered.
-func (c *check) weighDoubt(answered bool, elapsed time.Duration) {
-	d := &c.doubted
-	d.doubt = Doubt(c.doubt.Load())
+func (c *check) updateSuspicion(answered bool, elapsed time.Duration) {
+	d := &c.suspicion
+	d.level = Doubt(c.suspicionLevel.Load())
 	switch {
-	case d.doubt == NoDoubt || answered || !c.conn.CanPing():
+	case d.level == NoDoubt || answered || !c.conn.CanPing():
 		d.silence = 0
 	case c.conn.Reading():
 		d.silence += elapsed
 	}
 }
 
-func (d *doubted) isUnreachable() bool { return d.doubt >= Suspect && d.silence >= minSilence }
+func (d *suspectState) isUnreachable() bool { return d.level >= Suspect && d.silence >= minSilence }
 
 // exceeded returns the reason for ending the session if an Obstructing callee has been silent for ObstructionLimit, and
 // otherwise "".
-func (d *doubted) exceeded(limits Limits) string {
-	if d.doubt == Obstructing && limits.Unresponsive == 0 && d.silence >= ObstructionLimit {
+func (d *suspectState) exceeded(limits Limits) string {
+	if d.level == Obstructing && limits.Unresponsive == 0 && d.silence >= ObstructionLimit {
 		return fmt.Sprintf("the callee keeps another session of its instance out, and did not answer a ping within %v", ObstructionLimit)
 	}
 	return ""

@@ -81,13 +81,13 @@ func stricter(a, b time.Duration) time.Duration {
 // Watch is the handle through which a callee's connection notifies the Monitor of its traffic. Its methods may be called
 // from any goroutine, and on nil.
 type Watch struct {
-	monitor    *Monitor
-	conn       Conn
-	callee     Callee
-	state      atomic.Uint32
-	input      atomic.Bool // true if input has arrived since the last check
-	doubt      atomic.Uint32
-	responsive atomic.Pointer[waiter]
+	monitor        *Monitor
+	conn           Conn
+	callee         Callee
+	state          atomic.Uint32
+	input          atomic.Bool // true if input has arrived since the last check
+	suspicionLevel atomic.Uint32
+	responsive     atomic.Pointer[waiter]
 }
 
 // The states of a Watch.

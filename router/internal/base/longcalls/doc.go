@@ -21,7 +21,7 @@
 //	gapTimeoutFactor               2 × limit     a handover that has found no gap by then pauses quick procedures too
 //	timeoutMemory                  1 min         a long call's timeout must not hide the timeouts of quick calls around it
 //	dealer.gapLength               250 ms        the election needs a few ticks to notice that a long call has ended
-//	dealer.gapEvery                1 s           the short pauses after long calls must not add up to a continuous pause
+//	dealer.minGapInterval                1 s           the short pauses after long calls must not add up to a continuous pause
 //	election.callbacksAfter        250 ms        a call that is still open then may be waiting for a callback
 //	election.partnerTimeoutFactor  3 × limit     holders of merging elections wait this long for a common gap
 //	election.maxLateCall           5 min         a call that began during a switchover fails it only if the call hangs

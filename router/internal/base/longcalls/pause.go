@@ -24,12 +24,12 @@ const (
 	MaxFullPause = 3 * time.Second
 	// continuousLoadCalls is the number of concurrent long calls which shows that a procedure will not become idle by
 	// itself. Two calls can overlap by chance.
-	crowd = 3
+	continuousLoadCalls = 3
 	// outlierFactor is how many times longer than its procedure's last calls a call must take to be considered an outlier.
 	outlierFactor = 3
 	// gapTimeoutFactor, multiplied by Situation.Limit, is how long a handover waits for a moment without long calls before
 	// it pauses quick procedures too.
-	gapPatience = 2
+	gapTimeoutFactor = 2
 )
 
 // Situation holds the timing and urgency of a session's pending handovers, as input for Pauses.Plan.
@@ -49,7 +49,7 @@ type OpenCalls struct {
 	count  int
 	Oldest Call
 	// mayBeEndless is true if one of the calls is streaming, and the procedure has never finished a stream.
-	open bool
+	mayBeEndless bool
 }
 
 // longest returns the longest time that a recent call has taken.
@@ -59,8 +59,8 @@ func (l *OpenCalls) longest() time.Duration { return max(l.Oldest.Age, l.Oldest.
 // end within its timeout, or would fail anyway.
 func (l *OpenCalls) isAffordable(s Situation) bool {
 	h := l.Oldest.History
-	fits := (h.ShortestTimeout == 0 || 2*l.longest() <= h.ShortestTimeout) && l.longest() <= s.Limit && !h.Quick() && !l.open
-	return fits || (s.Gap.Trailed && !l.open) || l.longest() <= AffordablePause || (h.Unanswered && !l.Oldest.Overtaken)
+	fits := (h.ShortestTimeout == 0 || 2*l.longest() <= h.ShortestTimeout) && l.longest() <= s.Limit && !h.Quick() && !l.mayBeEndless
+	return fits || (s.Gap.Trailed && !l.mayBeEndless) || l.longest() <= AffordablePause || (h.Unanswered && !l.Oldest.Overtaken)
 }
 
 // hasOutlier reports whether the oldest call began before the handover, and takes far longer than later calls of its
@@ -74,8 +74,8 @@ func (l *OpenCalls) hasOutlier(s Situation) bool {
 // handover or the dealer has begun to pause procedures.
 func (l *OpenCalls) expectsGap(s Situation, pausing bool) bool {
 	quick := l.Oldest.History.Quick()
-	patient := !s.Hurried && s.Waited < gapPatience*s.Limit && (l.open || (quick && !s.Gap.Trailed))
-	return patient || ((l.Oldest.Age >= s.Waited || (quick && !pausing)) && (l.open || l.count < crowd))
+	canWait := !s.Hurried && s.Waited < gapTimeoutFactor*s.Limit && (l.mayBeEndless || (quick && !s.Gap.Trailed))
+	return canWait || ((l.Oldest.Age >= s.Waited || (quick && !pausing)) && (l.mayBeEndless || l.count < continuousLoadCalls))
 }
 
 // ByProcedure groups open calls by their procedure. waited is how long the handover has been due. A call that began within
@@ -95,7 +95,7 @@ func ByProcedure(calls []Call, waited time.Duration) map[Procedure]*OpenCalls {
 			l.Oldest = call
 		}
 		l.count++
-		l.open = l.open || (call.Streamed && !call.History.FinishesStreams)
+		l.mayBeEndless = l.mayBeEndless || (call.Streamed && !call.History.FinishesStreams)
 	}
 	return all
 }
@@ -108,11 +108,11 @@ type Pauses map[Procedure]bool
 // calls instead of pausing.
 func (p Pauses) Plan(open map[Procedure]*OpenCalls, s Situation) (servesOn bool) {
 	var longest time.Duration
-	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.Waited < gapPatience*s.Limit)
+	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.Waited < gapTimeoutFactor*s.Limit)
 	pausing := s.Gap.Procedure != nil || slices.Contains(slices.Collect(maps.Values(p)), false)
 	for procedure, l := range open {
 		longest = max(longest, l.longest())
-		if s.Hurried && !l.Oldest.History.Quick() && !s.Gap.Trailed && !l.open && l.longest() >= s.Limit/2 {
+		if s.Hurried && !l.Oldest.History.Quick() && !s.Gap.Trailed && !l.mayBeEndless && l.longest() >= s.Limit/2 {
 			p[procedure] = true
 		}
 		_, paused := p[procedure]

@@ -24,9 +24,9 @@ func callsOf(p Procedure, count int, age time.Duration, history Summary) []Call 
 
 func TestPlan(t *testing.T) {
 	mixed := Summary{Shorter: time.Millisecond, Longer: 15 * second}
-	exports := callsOf(export, crowd, 5*second, took(15*second))
+	exports := callsOf(export, continuousLoadCalls, 5*second, took(15*second))
 	withTimeout := func(took, shortest time.Duration) []Call {
-		return callsOf(export, crowd, 2*second, Summary{Shorter: took, Longer: took, Timeout: time.Minute, ShortestTimeout: shortest})
+		return callsOf(export, continuousLoadCalls, 2*second, Summary{Shorter: took, Longer: took, Timeout: time.Minute, ShortestTimeout: shortest})
 	}
 	for name, test := range map[string]struct {
 		calls        []Call
@@ -39,17 +39,17 @@ func TestPlan(t *testing.T) {
 		"a crowd leaves none":      {calls: exports, want: Pauses{export: false}},
 		"a later call leaves none": {calls: exports[:1], situation: Situation{Waited: 6 * second}, want: Pauses{export: false}},
 		"the longest calls are paused first": {
-			calls: slices.Concat(exports, callsOf(render, crowd, 2*second, took(7*second))), want: Pauses{export: false},
+			calls: slices.Concat(exports, callsOf(render, continuousLoadCalls, 2*second, took(7*second))), want: Pauses{export: false},
 		},
 		"calls of half that length are paused with them": {
-			calls: slices.Concat(exports, callsOf(render, crowd, 2*second, took(15*second/2))), want: Pauses{export: false, render: false},
+			calls: slices.Concat(exports, callsOf(render, continuousLoadCalls, 2*second, took(15*second/2))), want: Pauses{export: false, render: false},
 		},
 		"shorter calls are paused when the longest have ended": {
-			calls: callsOf(render, crowd, 2*second, took(7*second)), before: Pauses{export: false}, want: Pauses{export: false, render: false},
+			calls: callsOf(render, continuousLoadCalls, 2*second, took(7*second)), before: Pauses{export: false}, want: Pauses{export: false, render: false},
 		},
-		"a quick procedure serves on": {calls: callsOf(export, crowd, 5*second, mixed), situation: Situation{Waited: 39 * second}, servesOn: true},
+		"a quick procedure serves on": {calls: callsOf(export, continuousLoadCalls, 5*second, mixed), situation: Situation{Waited: 39 * second}, servesOn: true},
 		"a quick procedure is paused in the end": {
-			calls: callsOf(export, crowd, 5*second, mixed), situation: Situation{Waited: 40 * second}, want: Pauses{export: false},
+			calls: callsOf(export, continuousLoadCalls, 5*second, mixed), situation: Situation{Waited: 40 * second}, want: Pauses{export: false},
 		},
 		"an outlier ends the pause": {
 			calls: []Call{{Procedure: export, Age: 6 * second, Overtaken: true, History: took(2 * second)}}, before: Pauses{export: false}, servesOn: true,

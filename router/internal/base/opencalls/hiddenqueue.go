@@ -5,12 +5,12 @@ import "time"
 const (
 	// uncachedLatency is the latency from which an answer is assumed to come from the procedure's workers, and not from a
 	// cache.
-	uncached = 500 * time.Millisecond
+	uncachedLatency = 500 * time.Millisecond
 	// runPause is the time without an uncached answer after which a new answerRun begins.
 	runPause = 5 * time.Second
 	// minTimeoutsBehind is how many calls made after the answered calls must time out to indicate a queue. Each timeout
 	// among the answered calls requires that many more.
-	leastBehind = 8
+	minTimeoutsBehind = 8
 	// holdFor is how long retries stay limited after the procedure's internal queue is estimated to be empty.
 	holdFor = 15 * time.Second
 )
@@ -92,8 +92,8 @@ func (a *answerRun) addTimeout(r *request) {
 // showsQueue reports whether the latency has grown from call to call until it neared the timeout, and the following calls
 // time out.
 func (a *answerRun) showsQueue(now time.Time) bool {
-	grewLate := a.newestTook > late && a.newestTook > a.firstTook+a.firstTook/2
-	return grewLate && a.behind >= leastBehind*(1+a.among) && a.among <= a.answers && now.Sub(a.last) <= holdFor
+	grewLate := a.newestTook > lateLatency && a.newestTook > a.firstTook+a.firstTook/2
+	return grewLate && a.behind >= minTimeoutsBehind*(1+a.among) && a.among <= a.answers && now.Sub(a.last) <= holdFor
 }
 
 // admitsRetry reports whether a further retry may be opened.
@@ -104,7 +104,7 @@ func (q *hiddenQueue) admitsRetry(now time.Time) bool {
 // answered records the answer to an open call.
 func (q *hiddenQueue) answered(r *request, now time.Time) {
 	took := now.Sub(r.began)
-	if took >= uncached {
+	if took >= uncachedLatency {
 		if r.began.After(q.found) && now.Before(q.busyUntil) {
 			*q = hiddenQueue{retries: q.retries}
 		}
@@ -114,12 +114,12 @@ func (q *hiddenQueue) answered(r *request, now time.Time) {
 		return
 	}
 	q.lastAnswer = now
-	if took >= uncached { // the procedure has finished the calls that had timed out
+	if took >= uncachedLatency { // the procedure has finished the calls that had timed out
 		q.until = now.Add(holdFor)
 	}
 	// Raise the limit as far as q.pace allows. Beyond that, raise it only for timely uncached answers, which show that the
 	// workers have become faster.
-	hasRoom := time.Duration(q.limit+1)*q.pace <= late || took >= uncached && took < horizon
+	hasRoom := time.Duration(q.limit+1)*q.pace <= lateLatency || took >= uncachedLatency && took < targetLatency
 	if hasRoom && q.retries >= q.limit {
 		q.limit++
 	}
@@ -132,14 +132,14 @@ func (q *hiddenQueue) timedOut(r *request, now time.Time) {
 		// Allow twice the estimate, because lifting the limit too early would fill the queue again.
 		q.until = q.until.Add(2 * q.pace)
 		q.busyUntil = q.busyUntil.Add(q.pace / 4)
-		if r.retry && now.Sub(q.lastAnswer) > late {
+		if r.retry && now.Sub(q.lastAnswer) > lateLatency {
 			q.limit = max(q.limit/2, 1)
 		}
 		return
 	}
 	// If no later call has been answered, window.timedOut handles the timeout instead.
 	if r.inBacklog == nil && q.run.showsQueue(now) {
-		q.pace = min(q.run.last.Sub(q.run.began)/time.Duration(q.run.answers), horizon)
+		q.pace = min(q.run.last.Sub(q.run.began)/time.Duration(q.run.answers), targetLatency)
 		q.limit = 1
 		q.found = now
 		q.busyUntil = now

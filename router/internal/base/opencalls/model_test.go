@@ -177,9 +177,9 @@ func (sim *simulation) client(ctx context.Context, v *visitor) {
 
 func (sim *simulation) logIn(ctx context.Context, v *visitor) attempt {
 	a := attempt{arrived: sim.now(), cached: v.cached}
-	call := Call{Subject: v.id, Patience: callTimeout}
+	call := Call{Subject: v.id, SilenceTimeout: callTimeout}
 	if sim.oneSubject {
-		call = Call{Subject: "shared", Proof: v.id, Patience: callTimeout}
+		call = Call{Subject: "shared", Proof: v.id, SilenceTimeout: callTimeout}
 	}
 	end, err := v.limits.Begin(ctx, call)
 	a.waited = sim.now() - a.arrived

@@ -50,7 +50,7 @@ type Call struct {
 	// waiting, because a single client may present a new proof with each attempt.
 	Proof string
 	// SilenceTimeout is how long the call waits while the procedure answers no call at all. Begin then returns ErrSilent.
-	Patience time.Duration
+	SilenceTimeout time.Duration
 	// BeforeWait is called if the call has to wait. It may be nil.
 	BeforeWait func()
 	// Unwanted reports whether the answer is no longer needed. It is checked during a wait and at its end, and may be nil.
@@ -117,7 +117,7 @@ func wait(ctx context.Context, c *Call, p *procedure, r *request) error {
 		if c.Unwanted != nil && c.Unwanted() {
 			return ErrUnwanted
 		}
-		if time.Since(arrived) >= c.Patience && p.refuse(r, c.Patience) {
+		if time.Since(arrived) >= c.SilenceTimeout && p.refuse(r, c.SilenceTimeout) {
 			return ErrSilent
 		}
 	}

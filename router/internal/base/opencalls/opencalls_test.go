@@ -165,7 +165,7 @@ func TestGroupIsNotLockedOutByTheHangingCallsOfAnother(t *testing.T) {
 		hang := func(from int) {
 			for i := range 100 {
 				go func() {
-					_, _ = limits.Begin(ctx, Call{Group: "troubled", Subject: strconv.Itoa(from + i), Patience: time.Hour})
+					_, _ = limits.Begin(ctx, Call{Group: "troubled", Subject: strconv.Itoa(from + i), SilenceTimeout: time.Hour})
 				}()
 			}
 			synctest.Wait()
@@ -173,7 +173,7 @@ func TestGroupIsNotLockedOutByTheHangingCallsOfAnother(t *testing.T) {
 		hang(0)
 		time.AfterFunc(ms, func() { hang(100) })
 		began := time.Now()
-		_, err := limits.Begin(ctx, Call{Group: "healthy", Subject: "healthy", Patience: callTimeout})
+		_, err := limits.Begin(ctx, Call{Group: "healthy", Subject: "healthy", SilenceTimeout: callTimeout})
 		if err != nil || time.Since(began) > time.Second {
 			t.Errorf("the call began after %v with the error %v", time.Since(began), err)
 		}

@@ -18,7 +18,7 @@ type procedure struct {
 	// requests counts the open and the waiting calls.
 	requests int
 	// bySubject maps the hash of a Call.Subject to its number of open and waiting calls. Zero counts are deleted.
-	byName map[uint64]int
+	bySubject map[uint64]int
 	// backlog lists the open calls that were made after every answered call, oldest first. They may still be queued inside
 	// the procedure.
 	backlog requestList
@@ -34,7 +34,7 @@ type procedure struct {
 }
 
 func newProcedure() *procedure {
-	return &procedure{window: window{limit: initialLimit}, byName: map[uint64]int{}}
+	return &procedure{window: window{limit: initialLimit}, bySubject: map[uint64]int{}}
 }
 
 // isUnused reports whether the procedure has had no call for forgetAfter.
@@ -50,10 +50,10 @@ func (p *procedure) enter(r *request) bool {
 	defer p.mu.Unlock()
 	now := time.Now()
 	p.requests++
-	if p.byName[r.named] > 0 {
-		r.subject = r.proven
+	if p.bySubject[r.subjectHash] > 0 {
+		r.subject = r.proofHash
 	}
-	p.byName[r.named]++
+	p.bySubject[r.subjectHash]++
 	if p.backlog.Len() == 0 {
 		p.quietSince = now
 		p.window.expire(now)
@@ -146,9 +146,9 @@ func (p *procedure) leave(r *request, now time.Time) {
 		p.hidden.retries--
 	}
 	p.requests--
-	p.byName[r.named]--
-	if p.byName[r.named] == 0 {
-		delete(p.byName, r.named)
+	p.bySubject[r.subjectHash]--
+	if p.bySubject[r.subjectHash] == 0 {
+		delete(p.bySubject, r.subjectHash)
 	}
 	p.lastEnd = now
 	for p.backlog.Len() < p.window.size() && p.waiting.len() > 0 && (p.waiting.hasProbe() || p.hidden.admitsRetry(now)) {
@@ -159,10 +159,10 @@ func (p *procedure) leave(r *request, now time.Time) {
 
 // refuse reports whether r should fail, because it is still waiting and the procedure has answered nothing for timeout. If
 // so, it records r's subject as unanswered.
-func (p *procedure) refuse(r *request, patience time.Duration) bool {
+func (p *procedure) refuse(r *request, timeout time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !r.waits || time.Since(p.answers.Last) < patience {
+	if !r.waits || time.Since(p.answers.Last) < timeout {
 		return false
 	}
 	p.answers.miss(time.Now())

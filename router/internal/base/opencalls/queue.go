@@ -23,7 +23,7 @@ type request struct {
 	group string
 	// subjectHash is the hash of Call.Subject, and proofHash the hash of subject and proof. subject is whichever of the two
 	// is used to recognize retries; see Call.Proof.
-	subject, named, proven uint64
+	subject, subjectHash, proofHash uint64
 	// retry is true if, when this call arrived, the previous call for its subject had got no answer.
 	retry bool
 	// number is the call's sequence number at its procedure, assigned when it is admitted.
@@ -44,9 +44,9 @@ type request struct {
 
 func newRequest(c *Call) *request {
 	named := maphash.String(subjectSeed, c.Subject)
-	r := &request{group: c.Group, subject: named, named: named, proven: named}
+	r := &request{group: c.Group, subject: named, subjectHash: named, proofHash: named}
 	if c.Proof != "" {
-		r.proven = maphash.Comparable(subjectSeed, [2]string{c.Subject, c.Proof})
+		r.proofHash = maphash.Comparable(subjectSeed, [2]string{c.Subject, c.Proof})
 	}
 	return r
 }
@@ -70,7 +70,7 @@ type queue struct {
 	// waiting counts the live requests in fresh and repeated, and removed counts the removed requests still stored there.
 	waiting, removed int
 	// probeInOrder is true if popProbe next returns the head of the queue, and false if it returns the newest call.
-	probeInTurn bool
+	probeInOrder bool
 }
 
 func (q *queue) len() int { return q.waiting }
@@ -107,9 +107,9 @@ func (q *queue) hasProbe() bool { return q.arrivals.Len() > 0 }
 // popProbe removes and returns a first attempt; hasProbe must be true. It alternates between the head of the queue and the
 // newest call, which is the least likely to resemble the hanging calls.
 func (q *queue) popProbe() *request {
-	inTurn := q.probeInTurn
-	q.probeInTurn = !inTurn
-	if inTurn {
+	inOrder := q.probeInOrder
+	q.probeInOrder = !inOrder
+	if inOrder {
 		return q.pop()
 	}
 	r := q.arrivals.last()

@@ -13,9 +13,9 @@ const (
 	maxGrowth = 2
 	// targetLatency is the time within which the procedure should answer all calls that are queued inside it. Calls time out
 	// after 5 s.
-	horizon = 2 * time.Second
+	targetLatency = 2 * time.Second
 	// lateLatency is the latency above which an answer is considered close to the timeout.
-	late = 3 * time.Second
+	lateLatency = 3 * time.Second
 	// timedOutAfter is how long a call without an answer must have been open to count as timed out.
 	timedOutAfter = 3 * time.Second
 	// firstProbeAfter is the minimum time without an answer before a call is made beyond the limit, as a probe. probeEvery
@@ -65,7 +65,7 @@ func (w *window) size() int { return int(math.Round(w.limit)) }
 // measure adjusts the limit to the latency of one answer.
 func (w *window) measure(m measurement, now time.Time) {
 	queued := w.showsQueue(m)
-	growth := min(maxGrowth, float64(horizon)/float64(max(m.took, 1)))
+	growth := min(maxGrowth, float64(targetLatency)/float64(max(m.took, 1)))
 	if !queued && !w.afterTimeout && (!w.isOverloaded(now) || w.limit < w.ceiling/2) {
 		growth = maxGrowth
 	}
@@ -80,7 +80,7 @@ func (w *window) measure(m measurement, now time.Time) {
 	if 2*justified >= w.limit {
 		w.confirmed = now
 	}
-	if queued && m.took > late {
+	if queued && m.took > lateLatency {
 		w.lastLate = now
 		if w.isOverloaded(now) {
 			w.overloaded = now
@@ -116,10 +116,10 @@ func (w *window) showsQueue(m measurement) bool {
 // limit falls to the number of calls that the procedure starts within targetLatency. In addition, if no later call has been
 // answered (inBacklog), the limit falls to half of limitAtBegin, since the procedure may have stalled.
 func (w *window) timedOut(limitAtBegin int, inBacklog bool, now time.Time) {
-	if now.Sub(w.lastLate) <= horizon && w.pace > 0 {
+	if now.Sub(w.lastLate) <= targetLatency && w.pace > 0 {
 		w.overloaded = now
-		w.ceiling = float64(late) / float64(w.pace)
-		w.limit = max(min(w.limit, float64(horizon)/float64(w.pace)), 1)
+		w.ceiling = float64(lateLatency) / float64(w.pace)
+		w.limit = max(min(w.limit, float64(targetLatency)/float64(w.pace)), 1)
 	}
 	if inBacklog {
 		w.limit = max(min(w.limit, float64(limitAtBegin)/2), 1)
@@ -139,7 +139,7 @@ func (w *window) expire(now time.Time) {
 func (w *window) probePauses(now time.Time) (first, next time.Duration) {
 	first = firstProbeAfter
 	if w.isOverloaded(now) { // the answers of a few slow workers come in batches
-		first = late
+		first = lateLatency
 	}
 	return max(first, 2*w.pace), max(probeEvery, 2*w.pace)
 }

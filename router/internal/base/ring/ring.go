@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	least = 8    // the size of a ring's first allocation
-	idle  = 1024 // an empty ring with more entries frees them
+	minEntries     = 8    // the size of a ring's first allocation
+	maxIdleEntries = 1024 // an empty ring with more entries frees them
 )
 
 // Ring maps ids to values, for ids that mostly increase by one, as a session's request ids do. An id's entry is at the id
@@ -18,7 +18,7 @@ const (
 // thousands of short ones. Other orders of ids work as well, at the cost of a map. The zero Ring is empty. Ids are at least
 // 1.
 type Ring[K ~uint64, V any] struct {
-	slots      []slot[K, V] // its length is a power of two
+	entries    []ringEntry[K, V] // its length is a power of two
 	stragglers map[K]V
 	newest     K   // an upper bound of the ids in stragglers
 	count      int // number of used entries
@@ -29,7 +29,7 @@ type Ring[K ~uint64, V any] struct {
 	Forget func(V) bool
 }
 
-type slot[K ~uint64, V any] struct {
+type ringEntry[K ~uint64, V any] struct {
 	id    K // 0 if the entry is free
 	value V
 }
@@ -38,8 +38,8 @@ type slot[K ~uint64, V any] struct {
 func (r *Ring[K, V]) Put(id K, v V) {
 	r.puts++
 	for {
-		if len(r.slots) > 0 {
-			if s := &r.slots[int(id)&(len(r.slots)-1)]; s.id == 0 {
+		if len(r.entries) > 0 {
+			if s := &r.entries[int(id)&(len(r.entries)-1)]; s.id == 0 {
 				s.id, s.value = id, v
 				r.count++
 				return
@@ -58,11 +58,11 @@ func (r *Ring[K, V]) makeRoom(id K) {
 	if r.Forget != nil && swept {
 		r.sweep()
 	}
-	if swept && 2*r.count >= len(r.slots) {
+	if swept && 2*r.count >= len(r.entries) {
 		r.grow()
 		return
 	}
-	s := &r.slots[int(id)&(len(r.slots)-1)]
+	s := &r.entries[int(id)&(len(r.entries)-1)]
 	if s.id == 0 {
 		return
 	}
@@ -71,16 +71,16 @@ func (r *Ring[K, V]) makeRoom(id K) {
 	}
 	r.stragglers[s.id] = s.value
 	r.newest = max(r.newest, s.id)
-	*s = slot[K, V]{}
+	*s = ringEntry[K, V]{}
 	r.count--
 }
 
 // sweep removes the values for which r.Forget is true. It visits all entries, so the next sweep is due only after a
 // proportional number of calls of Put.
 func (r *Ring[K, V]) sweep() {
-	for i := range r.slots {
-		if s := &r.slots[i]; s.id != 0 && r.Forget(s.value) {
-			*s = slot[K, V]{}
+	for i := range r.entries {
+		if s := &r.entries[i]; s.id != 0 && r.Forget(s.value) {
+			*s = ringEntry[K, V]{}
 			r.count--
 		}
 	}
@@ -92,24 +92,24 @@ func (r *Ring[K, V]) sweep() {
 	if len(r.stragglers) == 0 {
 		r.stragglers, r.newest = nil, 0
 	}
-	r.puts, r.due = 0, len(r.slots)/2+len(r.stragglers)
+	r.puts, r.due = 0, len(r.entries)/2+len(r.stragglers)
 }
 
 // grow doubles the ring. Ids that had different entries cannot collide in the larger ring.
 func (r *Ring[K, V]) grow() {
-	old := r.slots
-	r.slots = make([]slot[K, V], max(least, 2*len(old)))
+	old := r.entries
+	r.entries = make([]ringEntry[K, V], max(minEntries, 2*len(old)))
 	for _, s := range old {
 		if s.id != 0 {
-			r.slots[int(s.id)&(len(r.slots)-1)] = s
+			r.entries[int(s.id)&(len(r.entries)-1)] = s
 		}
 	}
 }
 
 // Find returns the value of an id; ok is false when there is none. It does not change the ring.
 func (r *Ring[K, V]) Find(id K) (v V, ok bool) {
-	if len(r.slots) > 0 && id != 0 {
-		if s := &r.slots[int(id)&(len(r.slots)-1)]; s.id == id {
+	if len(r.entries) > 0 && id != 0 {
+		if s := &r.entries[int(id)&(len(r.entries)-1)]; s.id == id {
 			return s.value, true
 		}
 	}
@@ -121,8 +121,8 @@ func (r *Ring[K, V]) Find(id K) (v V, ok bool) {
 
 // Get returns a pointer to a value, valid until the ring changes, or nil.
 func (r *Ring[K, V]) Get(id K) *V {
-	if len(r.slots) > 0 && id != 0 {
-		if s := &r.slots[int(id)&(len(r.slots)-1)]; s.id == id {
+	if len(r.entries) > 0 && id != 0 {
+		if s := &r.entries[int(id)&(len(r.entries)-1)]; s.id == id {
 			return &s.value
 		}
 	}
@@ -137,12 +137,12 @@ func (r *Ring[K, V]) Get(id K) *V {
 
 // Take removes and returns a value.
 func (r *Ring[K, V]) Take(id K) (v V, ok bool) {
-	if len(r.slots) > 0 && id != 0 {
-		if s := &r.slots[int(id)&(len(r.slots)-1)]; s.id == id {
+	if len(r.entries) > 0 && id != 0 {
+		if s := &r.entries[int(id)&(len(r.entries)-1)]; s.id == id {
 			v = s.value
-			*s = slot[K, V]{}
-			if r.count--; r.count == 0 && len(r.slots) > idle {
-				r.slots = nil
+			*s = ringEntry[K, V]{}
+			if r.count--; r.count == 0 && len(r.entries) > maxIdleEntries {
+				r.entries = nil
 			}
 			return v, true
 		}
@@ -154,7 +154,9 @@ func (r *Ring[K, V]) Take(id K) (v V, ok bool) {
 }
 
 // Oversized reports whether the ring has grown beyond the size that it may keep while idle.
-func (r *Ring[K, V]) Long() bool { return len(r.slots) > idle || len(r.stragglers) > idle }
+func (r *Ring[K, V]) Oversized() bool {
+	return len(r.entries) > maxIdleEntries || len(r.stragglers) > maxIdleEntries
+}
 
 // Len returns the number of values, including obsolete values for which r.Forget is true.
 func (r *Ring[K, V]) Len() int { return r.count + len(r.stragglers) }
@@ -162,8 +164,8 @@ func (r *Ring[K, V]) Len() int { return r.count + len(r.stragglers) }
 // All iterates over the values in no particular order. The ring must not change meanwhile.
 func (r *Ring[K, V]) All() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
-		for i := range r.slots {
-			if s := &r.slots[i]; s.id != 0 && !yield(s.id, s.value) {
+		for i := range r.entries {
+			if s := &r.entries[i]; s.id != 0 && !yield(s.id, s.value) {
 				return
 			}
 		}
@@ -178,11 +180,11 @@ func (r *Ring[K, V]) All() iter.Seq2[K, V] {
 // Ascending iterates over the values in ascending order of their ids. It copies them first.
 func (r *Ring[K, V]) Ascending() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
-		sorted := make([]slot[K, V], 0, r.Len())
+		sorted := make([]ringEntry[K, V], 0, r.Len())
 		for id, v := range r.All() {
-			sorted = append(sorted, slot[K, V]{id, v})
+			sorted = append(sorted, ringEntry[K, V]{id, v})
 		}
-		slices.SortFunc(sorted, func(a, b slot[K, V]) int { return cmp.Compare(a.id, b.id) })
+		slices.SortFunc(sorted, func(a, b ringEntry[K, V]) int { return cmp.Compare(a.id, b.id) })
 		for _, s := range sorted {
 			if !yield(s.id, s.value) {
 				return

@@ -95,8 +95,8 @@ func TestRingOfRandomIDs(t *testing.T) {
 					t.Errorf("%d is lost", id)
 				}
 			}
-			if len(r.slots) > 8*most || r.Len() > 8*most {
-				t.Errorf("%d slots and %d values for %d calls", len(r.slots), r.Len(), most)
+			if len(r.entries) > 8*most || r.Len() > 8*most {
+				t.Errorf("%d slots and %d values for %d calls", len(r.entries), r.Len(), most)
 			}
 			if looked > 20*calls {
 				t.Errorf("%d looks at values for %d calls", looked, calls)
@@ -125,8 +125,8 @@ func TestStragglersDoNotGrowARing(t *testing.T) {
 					r.Take(id)
 				}
 			}
-			if len(r.slots) > 64 {
-				t.Errorf("%d slots for %d values", len(r.slots), len(stay))
+			if len(r.entries) > 64 {
+				t.Errorf("%d slots for %d values", len(r.entries), len(stay))
 			}
 			for i, want := range stay {
 				if got := r.Get(uint64(i*25_000 + 1)); got == nil || *got != want {
@@ -140,14 +140,14 @@ func TestStragglersDoNotGrowARing(t *testing.T) {
 // A burst is not paid for with memory for ever.
 func TestEmptyRingLetsGoOfABurst(t *testing.T) {
 	var r Ring[uint64, int]
-	for id := uint64(1); id <= 10*idle; id++ {
+	for id := uint64(1); id <= 10*maxIdleEntries; id++ {
 		r.Put(id, 1)
 	}
-	for id := uint64(1); id <= 10*idle; id++ {
+	for id := uint64(1); id <= 10*maxIdleEntries; id++ {
 		r.Take(id)
 	}
-	if len(r.slots) > idle || r.Len() != 0 {
-		t.Errorf("%d slots for %d values", len(r.slots), r.Len())
+	if len(r.entries) > maxIdleEntries || r.Len() != 0 {
+		t.Errorf("%d slots for %d values", len(r.entries), r.Len())
 	}
 }
 

@@ -14,45 +14,45 @@ const (
 	// Large is the smallest size, in bytes, at which encoding a message needs a permit.
 	Large = 256 << 10
 	// memoryPerPermit is how much memory the process must have for each large message that it encodes concurrently.
-	each = 128 << 20
+	memoryPerPermit = 128 << 20
 )
 
 // Semaphore limits how many large messages are processed at once. It has one permit for each processor, or fewer if the
 // process has little memory. A goroutine must not wait for other goroutines while it holds a permit. The zero value is ready
 // to use.
-type Turns struct {
-	once  sync.Once
-	taken Places
+type Semaphore struct {
+	once    sync.Once
+	permits Permits
 }
 
 // Take waits for a permit if bytes is at least Large. Call done to release it.
-func (t *Turns) Take(bytes int) (done func()) {
+func (t *Semaphore) Take(bytes int) (done func()) {
 	if bytes < Large {
 		return func() {}
 	}
-	t.once.Do(func() { t.taken = make(Places, places(runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))) })
-	return t.taken.Acquire().Unlock
+	t.once.Do(func() { t.permits = make(Permits, permitCount(runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))) })
+	return t.permits.Acquire().Unlock
 }
 
 // Permits is a semaphore with one mutex for each permit. It uses mutexes because the whole process shares it, which
 // testing/synctest does not allow for a channel or a sync.Cond.
-type Places []sync.Mutex
+type Permits []sync.Mutex
 
 // Acquire locks and returns a free permit. If none is free, it waits for a randomly chosen one.
-func (s Places) Acquire() *sync.Mutex {
+func (s Permits) Acquire() *sync.Mutex {
 	for i := range s {
 		if s[i].TryLock() {
 			return &s[i]
 		}
 	}
-	place := &s[rand.IntN(len(s))]
-	place.Lock()
-	return place
+	permit := &s[rand.IntN(len(s))]
+	permit.Lock()
+	return permit
 }
 
-func places(processors int, memory int64) int {
+func permitCount(processors int, memory int64) int {
 	if memory == math.MaxInt64 { // the process has no memory limit
 		return processors
 	}
-	return int(max(1, min(int64(processors), memory/each)))
+	return int(max(1, min(int64(processors), memory/memoryPerPermit)))
 }

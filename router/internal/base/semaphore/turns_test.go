@@ -16,14 +16,14 @@ func TestPlaces(t *testing.T) {
 	}{
 		{16, math.MaxInt64, 16}, {16, 230 << 20, 1}, {2, 1 << 30, 2}, {16, 1 << 30, 8}, {4, 64 << 20, 1},
 	} {
-		if got := places(c.processors, c.memory); got != c.want {
+		if got := permitCount(c.processors, c.memory); got != c.want {
 			t.Errorf("%d processors and %d bytes: %d at once, want %d", c.processors, c.memory, got, c.want)
 		}
 	}
 }
 
 func TestTake(t *testing.T) {
-	var turns Turns
+	var turns Semaphore
 	var now, most atomic.Int64
 	var all sync.WaitGroup
 	for range 50 {

@@ -112,7 +112,7 @@ func (s *Socket) TryWrite(b []byte) int {
 // it again.
 func (s *Socket) receive(fd uintptr) bool {
 	t := &s.read
-	if t.n, t.err = again(read, fd, t.buf); t.err != syscall.EAGAIN {
+	if t.n, t.err = retryOnEINTR(read, fd, t.buf); t.err != syscall.EAGAIN {
 		return true
 	}
 	if s.BeforeWait != nil {
@@ -123,18 +123,18 @@ func (s *Socket) receive(fd uintptr) bool {
 
 // send is the callback for syscall.RawConn.Write. It always returns true, so that the write never blocks.
 func (t *transfer) send(fd uintptr) bool {
-	t.n, t.err = again(write, fd, t.buf)
+	t.n, t.err = retryOnEINTR(write, fd, t.buf)
 	return true
 }
 
 // ReadFD reads once from a non-blocking descriptor. b must not be empty.
-func ReadFD(fd int, b []byte) (int, syscall.Errno) { return again(read, uintptr(fd), b) }
+func ReadFD(fd int, b []byte) (int, syscall.Errno) { return retryOnEINTR(read, uintptr(fd), b) }
 
 // WriteFD writes once to a non-blocking descriptor. b must not be empty.
-func WriteFD(fd int, b []byte) (int, syscall.Errno) { return again(write, uintptr(fd), b) }
+func WriteFD(fd int, b []byte) (int, syscall.Errno) { return retryOnEINTR(write, uintptr(fd), b) }
 
-// again repeats a system call that was interrupted by a signal.
-func again(call func(uintptr, []byte) (int, syscall.Errno), fd uintptr, b []byte) (int, syscall.Errno) {
+// retryOnEINTR repeats a system call that was interrupted by a signal.
+func retryOnEINTR(call func(uintptr, []byte) (int, syscall.Errno), fd uintptr, b []byte) (int, syscall.Errno) {
 	for {
 		if n, err := call(fd, b); err != syscall.EINTR {
 			return n, err

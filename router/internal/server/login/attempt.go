@@ -35,7 +35,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 		Connection: s.Info(), Transport: func() map[string]any { return connectionDetails(s, g.Realms.Access(hello.Realm).Crossbar()) },
 		Caller: g.Realms, AuthenticatorWait: g.AuthenticatorWait, OtherRealm: g.Realms.Access,
 		Origins: g.Origins, AnyOrigin: slices.Contains(g.Origins, "*"),
-		AwaitTurn: g.turns(s, hello, &a.ticket),
+		AwaitTurn: g.permitWaiter(s, hello, &a.ticket),
 	}
 	a.OnCookie = func(value string) {
 		a.ticket = value

@@ -30,9 +30,9 @@ const (
 
 // logins counts authentications by their result.
 type logins struct {
-	mu      sync.Mutex
-	counts  map[login]uint64
-	measure loglimit.Limit
+	mu       sync.Mutex
+	counts   map[login]uint64
+	logLimit loglimit.Limit
 }
 
 type login struct{ realm, method, result string }
@@ -44,7 +44,7 @@ var knownMethods = map[string]bool{
 
 // recordLogin counts the result of an authentication, and logs failures. served is true if the realm exists, and delay is
 // how long the refusal is delayed. Credentials are never logged.
-func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, method string, delay time.Duration, err error) {
+func (g *Gate) recordLogin(s *session.Session, hello *session.Hello, served bool, method string, delay time.Duration, err error) {
 	if method == "" {
 		method = triedMethod(s, hello)
 	}
@@ -66,7 +66,7 @@ func (g *Gate) loggedIn(s *session.Session, hello *session.Hello, served bool, m
 	if key.result == loginOK {
 		return
 	}
-	g.Log.Event(&g.logins.measure, "authentication failed", func() []any {
+	g.Log.Event(&g.logins.logLimit, "authentication failed", func() []any {
 		attributes := []any{
 			"realm", clientlog.Truncate(hello.Realm), "authmethod", clientlog.Truncate(method), "authid", clientlog.Truncate(hello.AuthID),
 			"peer", s.Transport()["peer"], "result", key.result, "reason", loginReason(err),

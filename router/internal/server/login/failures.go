@@ -125,22 +125,22 @@ func (g *failedLogins) makeRoom(now time.Time) {
 	if len(g.bySource) < maxLoginSources {
 		return
 	}
-	const some = 64
-	var quiet loginSource
+	const sampleSize = 64
+	var oldest loginSource
 	var last time.Time
 	seen := 0
 	for who, count := range g.bySource {
 		if now.Sub(count.last) > failureTTL {
 			delete(g.bySource, who)
 		} else if last.IsZero() || count.last.Before(last) {
-			quiet, last = who, count.last
+			oldest, last = who, count.last
 		}
-		if seen++; seen == some {
+		if seen++; seen == sampleSize {
 			break
 		}
 	}
 	if len(g.bySource) >= maxLoginSources {
-		delete(g.bySource, quiet)
+		delete(g.bySource, oldest)
 	}
 }
 

@@ -49,7 +49,7 @@ type Gate struct {
 	// undecided rate-limits the log lines about credentials that the router could not check.
 	undecided loglimit.Limit
 	// invalidInstances rate-limits the log lines about invalid instance names.
-	unnamed loglimit.Limit
+	invalidInstances loglimit.Limit
 	// invalidCookies remembers the session cookies for which an invalid value was already logged.
 	invalidCookies loglimit.Once
 }
@@ -72,7 +72,7 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 		if err := s.CheckURI(hello.Realm, wamp.Exact); err != nil {
 			refusal = &session.Refusal{URI: wamp.ErrInvalidURI, Message: "HELLO: " + err.Error()}
 		}
-		g.loggedIn(s, &hello, false, "", 0, refusal)
+		g.recordLogin(s, &hello, false, "", 0, refusal)
 		refusal.Logged = true
 		return nil, refusal
 	}
@@ -149,7 +149,7 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 	if counts && errors.As(err, &refused) && refused.Denied && triedMethod(s, hello) != auth.Anonymous {
 		delay = g.failedLogins.add(ctx, who, time.Now())
 	}
-	g.loggedIn(s, hello, hello.Realm != "", identity.Method, delay, err)
+	g.recordLogin(s, hello, hello.Realm != "", identity.Method, delay, err)
 	// A client can infer from the delay that its guess was wrong, and disconnect. So wait on the router's context: the
 	// failure and the connection then count against the limits until the delay is over.
 	g.failedLogins.delay(g.ctx, who, delay)
@@ -161,9 +161,9 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 func (g *Gate) refuse(realm string, err error) *session.Refusal {
 	var ended *session.Refusal
 	if errors.As(err, &ended) {
-		told := *ended
-		told.Logged = true
-		return &told
+		logged := *ended
+		logged.Logged = true
+		return &logged
 	}
 	var refused *auth.Refusal
 	if !errors.As(err, &refused) {

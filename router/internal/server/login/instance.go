@@ -33,7 +33,7 @@ func (g *Gate) claimedInstance(realm string, a *auth.Attempt) string {
 		if name, ok := claim.(string); ok && validInstance(name) {
 			return strings.Clone(name)
 		}
-		g.unnamed.Warn(g.Log.Logger, "instance is ignored: it "+instanceRule, "realm", realm, "session", a.Session)
+		g.invalidInstances.Warn(g.Log.Logger, "instance is ignored: it "+instanceRule, "realm", realm, "session", a.Session)
 	}
 	return ""
 }

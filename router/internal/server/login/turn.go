@@ -20,10 +20,10 @@ const maxSilence = 5 * time.Second
 // Realms that share an authenticator get permits round-robin. A session's handshake timeout is suspended during the wait,
 // but an HTTP request keeps its deadline. ticket points to the client's answer to a challenge, and is empty until the client
 // has answered.
-func (g *Gate) turns(s *session.Session, hello *session.Hello, ticket *string) func(context.Context, string, string) (context.Context, func(bool), error) {
+func (g *Gate) permitWaiter(s *session.Session, hello *session.Hello, ticket *string) func(context.Context, string, string) (context.Context, func(bool), error) {
 	return func(ctx context.Context, realm, procedure string) (context.Context, func(bool), error) {
 		call := opencalls.Call{
-			Realm: realm, Procedure: procedure, Patience: max(maxSilence, g.AuthenticatorWait),
+			Realm: realm, Procedure: procedure, SilenceTimeout: max(maxSilence, g.AuthenticatorWait),
 			Group: hello.Realm, Subject: hello.Realm + " " + hello.AuthID, Proof: *ticket,
 		}
 		waiting := ctx

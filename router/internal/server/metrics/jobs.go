@@ -3,18 +3,18 @@ package metrics
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	readingLabels = []string{"realm", "wamp_service", "procedure", "match", "topic"}
+	jobLabels = []string{"realm", "wamp_service", "procedure", "match", "topic"}
 
-	descJobBacklog      = describe("job_backlog_events", "Events that a job has yet to handle.", readingLabels...)
-	descJobHistoryShare = describe("job_history_usage_ratio", "Share of the topic's history that a job's backlog takes, from 0 to 1.", readingLabels...)
-	descJobGap          = describe("job_recent_gap", "1 for five minutes after a job got a gap notice.", readingLabels...)
+	descJobBacklog      = describe("job_backlog_events", "Events that a job has yet to handle.", jobLabels...)
+	descJobHistoryShare = describe("job_history_usage_ratio", "Share of the topic's history that a job's backlog takes, from 0 to 1.", jobLabels...)
+	descJobGap          = describe("job_recent_gap", "1 for five minutes after a job got a gap notice.", jobLabels...)
 )
 
 var descJobs = []*prometheus.Desc{descJobBacklog, descJobHistoryShare, descJobGap}
 
 func (r *Collector) collectJobs(out *sink) {
-	for _, reading := range r.Readings() {
-		series := out.of(reading.Realm, reading.Service, reading.URI, string(reading.Match), reading.Topic)
+	for _, reading := range r.JobProgress() {
+		series := out.forRealm(reading.Realm, reading.Service, reading.URI, string(reading.Match), reading.Topic)
 		series.gauge(descJobBacklog, float64(reading.Backlog))
 		series.gauge(descJobHistoryShare, reading.HistoryShare)
 		gap := 0.0

@@ -3,15 +3,15 @@ package metrics
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	descKept  = describe("client_memory_bytes", "Memory that the router uses for the data of its clients, in bytes. limits.memory is its upper limit.")
-	descWaits = describe("client_memory_waits_total", "Times that reading a large message was paused because limits.memory was used up.")
+	descClientMemory = describe("client_memory_bytes", "Memory that the router uses for the data of its clients, in bytes. limits.memory is its upper limit.")
+	descWaits        = describe("client_memory_waits_total", "Times that reading a large message was paused because limits.memory was used up.")
 )
 
-var descMemory = []*prometheus.Desc{descKept, descWaits}
+var descMemory = []*prometheus.Desc{descClientMemory, descWaits}
 
 // collectMemory emits the metrics of the memory budget for clients. Requests that were refused for lack of memory are
 // counted in descLimitRefusals.
 func (r *Collector) collectMemory(out *sink) {
-	out.gauge(descKept, float64(r.Memory.Used()))
+	out.gauge(descClientMemory, float64(r.Memory.Used()))
 	out.counter(descWaits, r.Clients.Stats.MemoryWaits.Load())
 }

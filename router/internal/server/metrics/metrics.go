@@ -41,7 +41,7 @@ type Collector struct {
 	Memory      *budget.Budget
 	Problems    func() []view.Problem
 	Overloads   func() []view.Overload
-	Readings    func() []view.Reading
+	JobProgress func() []view.JobProgress
 	Vacancies   func() []view.Vacancy
 
 	// ownTraffic maps each called procedure of a large service to whether it got its own spec.traffic series in the last
@@ -76,7 +76,7 @@ var (
 	descMembers       = describe("cluster_members", "Number of routers that this router sees, including itself.")
 	descDocuments     = describe("documents_info", "Always 1. The label hash identifies the version of the realms and procedures that the router has loaded.", "hash")
 	descBuild         = describe("build_info", "Always 1. The labels are the versions of the router and of Go.", "version", "goversion")
-	descCertEnds      = describe("certificate_expiration_timestamp_seconds", "Expiry of the certificate of the client port, in seconds since 1970; absent without TLS.")
+	descCertExpiry    = describe("certificate_expiration_timestamp_seconds", "Expiry of the certificate of the client port, in seconds since 1970; absent without TLS.")
 	descCertOK        = describe("certificate_last_reload_ok", "0 when the newest certificate of the client port is invalid and the previous one is in use.")
 	descReloadOK      = describe("documents_last_reload_ok", "0 if the router has rejected the newest realms and procedures, and still uses the previous ones. Otherwise 1.")
 )
@@ -86,7 +86,7 @@ func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range append([]*prometheus.Desc{
 		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
 		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
-		descBuild, descCertEnds, descCertOK, descLoopStalls, descOmitted,
+		descBuild, descCertExpiry, descCertOK, descLoopStalls, descOmitted,
 	}, slices.Concat(descLinks, descMemory, descRPC, descPubSub, descProcedures, descProblems, descJobs, descTraffic, descOutgoing)...) {
 		out <- d
 	}
@@ -103,7 +103,7 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	out.gauge(descBuild, 1, r.Version, runtime.Version())
 	if r.Certificate != nil {
 		ends, ok := r.Certificate()
-		out.gauge(descCertEnds, float64(ends.Unix()))
+		out.gauge(descCertExpiry, float64(ends.Unix()))
 		out.gauge(descCertOK, flag(ok))
 	}
 	out.gauge(descConnections, float64(stats.Open.Load()))
@@ -130,7 +130,7 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	counts := r.perRealm()
 	for _, found := range out.realms {
 		n := cmp.Or(counts[found.Name], &realmCounts{})
-		of := out.of(found.Name)
+		of := out.forRealm(found.Name)
 		of.gauge(descSessions, float64(n.sessions))
 		of.gauge(descRegistrations, float64(n.procedures))
 		of.gauge(descCallees, float64(n.callees))

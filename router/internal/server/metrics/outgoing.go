@@ -27,7 +27,7 @@ func (r *Collector) collectOutgoing(out *sink) {
 		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Name, b.Name))
 	})
 	for _, s := range webhooks {
-		of := out.of(s.Realm, s.Name)
+		of := out.forRealm(s.Realm, s.Name)
 		of.gauge(descWebhookQueued, float64(s.Queued))
 		for outcome, n := range s.Events {
 			of.counter(descWebhookEvents, n, outcome)
@@ -39,7 +39,7 @@ func (r *Collector) collectOutgoing(out *sink) {
 	services := r.Realms.Services.Requests()
 	for _, key := range slices.SortedFunc(maps.Keys(services), compareKeys) {
 		for result, n := range services[key] {
-			out.of(key.Realm, key.URI, key.Match.String()).counter(descServiceRequests, n, result)
+			out.forRealm(key.Realm, key.URI, key.Match.String()).counter(descServiceRequests, n, result)
 		}
 	}
 }

@@ -31,12 +31,12 @@ func (r *Collector) collectProblems(out *sink) {
 	out.gauge(descProblemCount, float64(len(found)))
 	for i := range found {
 		p := &found[i]
-		out.of(p.Realm).gauge(descProblem, 1, p.Service, p.URI, string(p.Match), string(p.Reason))
+		out.forRealm(p.Realm).gauge(descProblem, 1, p.Service, p.URI, string(p.Match), string(p.Reason))
 	}
 }
 
 func (r *Collector) collectVacancies(out *sink) {
 	for _, v := range r.Vacancies() {
-		out.of(v.Realm).gauge(descVacancy, 1, v.Service, v.URI, string(v.Match), string(v.Invoke))
+		out.forRealm(v.Realm).gauge(descVacancy, 1, v.Service, v.URI, string(v.Match), string(v.Invoke))
 	}
 }

@@ -14,23 +14,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
-var ofProcedure = []string{"realm", "procedure", "match"}
+var procedureLabels = []string{"realm", "procedure", "match"}
 
 var (
 	descEnded = describe("procedure_calls_total", "Finished calls of a declared procedure, counted at the caller's router. The outcome is ok, error (from the "+
 		"callee), timeout, canceled (by the caller), lost (the callee or its router failed), no_callee, unavailable (no"+
-		" callee accepted the call) or refused (the call was denied, or the router could not pass it or its result on).", append(ofProcedure, "outcome")...)
-	descRunning = describe("procedure_calls_in_flight", "Calls of a declared procedure that a callee is working on. Counted at the callee's router.", ofProcedure...)
+		" callee accepted the call) or refused (the call was denied, or the router could not pass it or its result on).", append(procedureLabels, "outcome")...)
+	descRunning = describe("procedure_calls_in_flight", "Calls of a declared procedure that a callee is working on. Counted at the callee's router.", procedureLabels...)
 	descWaiting = describe("procedure_calls_waiting", "Calls of a declared procedure that are waiting, because there is no callee or all callees have reached their "+
-		"concurrency limit. Counted at the caller's router.", ofProcedure...)
-	descLate     = describe("procedure_calls_late_total", "Calls that took longer than the procedure's latencyTarget. The metric exists only for procedures that set latencyTarget.", ofProcedure...)
-	descTarget   = describe("procedure_latency_target_seconds", "The procedure's latencyTarget, if it is set.", ofProcedure...)
-	descAnswered = describe("procedure_call_duration_seconds", "Time from the arrival of a call until it was answered, canceled or timed out.", ofProcedure...)
-	descWaited   = describe("procedure_call_wait_seconds", "Time from CALL until the callee got the call, including the wait for a free callee. Calls that the callee never answered are not counted.", ofProcedure...)
+		"concurrency limit. Counted at the caller's router.", procedureLabels...)
+	descLate     = describe("procedure_calls_late_total", "Calls that took longer than the procedure's latencyTarget. The metric exists only for procedures that set latencyTarget.", procedureLabels...)
+	descTarget   = describe("procedure_latency_target_seconds", "The procedure's latencyTarget, if it is set.", procedureLabels...)
+	descAnswered = describe("procedure_call_duration_seconds", "Time from the arrival of a call until it was answered, canceled or timed out.", procedureLabels...)
+	descWaited   = describe("procedure_call_wait_seconds", "Time from CALL until the callee got the call, including the wait for a free callee. Calls that the callee never answered are not counted.", procedureLabels...)
 
-	descBacklogAge    = describe("procedure_backlog_age_seconds", "How long the oldest call has waited for callees at their concurrency limit. Absent while no call waits for them.", ofProcedure...)
-	descQueueRefusals = describe("procedure_queue_refusals_total", "Calls that the procedure's queue has refused. They also count with the outcome timeout.", ofProcedure...)
-	descUnmet         = describe("procedure_calls_unmet", "Estimate of how many more calls would be running if the queue had refused none. Absent while it is 0.", ofProcedure...)
+	descBacklogAge    = describe("procedure_backlog_age_seconds", "How long the oldest call has waited for callees at their concurrency limit. Absent while no call waits for them.", procedureLabels...)
+	descQueueRefusals = describe("procedure_queue_refusals_total", "Calls that the procedure's queue has refused. They also count with the outcome timeout.", procedureLabels...)
+	descUnmet         = describe("procedure_calls_unmet", "Estimate of how many more calls would be running if the queue had refused none. Absent while it is 0.", procedureLabels...)
 )
 
 var descProcedures = []*prometheus.Desc{
@@ -58,7 +58,7 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	slices.SortFunc(declared, func(a, b declaredProcedure) int { return compareKeys(a.key, b.key) })
 
 	for _, p := range r.State.Load().Procedures { // emitted first, so that autoscalers get them even if series are omitted
-		of := out.of(p.Realm, p.URI, string(p.Match))
+		of := out.forRealm(p.Realm, p.URI, string(p.Match))
 		of.gauge(descRunning, float64(p.Running))
 		of.gauge(descWaiting, float64(p.Waiting))
 		if p.Unmet > 0 {
@@ -67,7 +67,7 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	}
 	for _, o := range r.Overloads() {
 		if o.Backlog > 0 {
-			out.of(o.Realm, o.URI, string(o.Match)).gauge(descBacklogAge, float64(o.BacklogMillis)/1000)
+			out.forRealm(o.Realm, o.URI, string(o.Match)).gauge(descBacklogAge, float64(o.BacklogMillis)/1000)
 		}
 	}
 	for _, p := range declared {
@@ -111,7 +111,7 @@ type declaredProcedure struct {
 }
 
 func (p *declaredProcedure) sink(out *sink) realmSink {
-	return out.of(p.key.Realm, p.key.URI, p.key.Match.String())
+	return out.forRealm(p.key.Realm, p.key.URI, p.key.Match.String())
 }
 
 // collectCalls emits the call counters and histograms of one procedure. If the procedure has had calls, it returns the
@@ -179,7 +179,7 @@ func (h *histogram) Write(m *dto.Metric) error {
 	return nil
 }
 
-var descActiveChanges = describe("procedure_active_changes_total", "Changes of the active callee of a declared procedure, by cause. Every router counts each change.", append(ofProcedure, "cause")...)
+var descActiveChanges = describe("procedure_active_changes_total", "Changes of the active callee of a declared procedure, by cause. Every router counts each change.", append(procedureLabels, "cause")...)
 
 var activeCauses = []v1alpha1.ActiveCause{
 	v1alpha1.CauseRegistered, v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected,

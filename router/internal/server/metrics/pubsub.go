@@ -18,7 +18,7 @@ var descPubSub = []*prometheus.Desc{descEvents, descEventsDropped, descRetained,
 // collectPubSub emits each realm's metrics of delivered, dropped and stored events.
 func (r *Collector) collectPubSub(out *sink) {
 	for _, found := range out.realms {
-		of := out.of(found.Name)
+		of := out.forRealm(found.Name)
 		s := found.Broker.Stats()
 		of.counter(descEvents, s.Delivered)
 		for reason, n := range s.Dropped {

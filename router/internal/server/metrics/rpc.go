@@ -7,30 +7,30 @@ import (
 )
 
 var (
-	descInFlight = describe("calls_in_flight", "Calls that have no answer yet. Counted at the caller's router.", "realm")
-	descQueued   = describe("calls_queued", "Calls that are waiting because the callees are busy. Counted at the caller's router.", "realm")
-	descHeld     = describe("calls_held", "Calls that are waiting for a callee to register. Counted at the caller's router.", "realm")
-	descCanceled = describe("calls_canceled_total", "Calls canceled by the caller. Counted at the caller's router.", "realm")
-	descTimedOut = describe("calls_timed_out_total", "Calls that timed out. Counted at the caller's router.", "realm")
-	descRerouted = describe("calls_rerouted_total", "Calls that a callee declined with wamp.error.unavailable. Counted at the callee's router.", "realm")
-	descAgain    = describe("calls_sent_again_total", "Times that an idempotent call was sent again because its callee was lost. Counted at the caller's router.", "realm")
-	descCrowded  = describe("sessions_refused_total", "Sessions refused because their principal had reached limits.sessionsPerPrincipal, or their realm its limit in realmLimits.")
-	descLogins   = describe("authentications_total", "Log-in attempts. The result is ok, denied or failed. failed means that the router could not check the "+
+	descInFlight        = describe("calls_in_flight", "Calls that have no answer yet. Counted at the caller's router.", "realm")
+	descQueued          = describe("calls_queued", "Calls that are waiting because the callees are busy. Counted at the caller's router.", "realm")
+	descHeld            = describe("calls_held", "Calls that are waiting for a callee to register. Counted at the caller's router.", "realm")
+	descCanceled        = describe("calls_canceled_total", "Calls canceled by the caller. Counted at the caller's router.", "realm")
+	descTimedOut        = describe("calls_timed_out_total", "Calls that timed out. Counted at the caller's router.", "realm")
+	descRerouted        = describe("calls_rerouted_total", "Calls that a callee declined with wamp.error.unavailable. Counted at the callee's router.", "realm")
+	descResent          = describe("calls_sent_again_total", "Times that an idempotent call was sent again because its callee was lost. Counted at the caller's router.", "realm")
+	descSessionsRefused = describe("sessions_refused_total", "Sessions refused because their principal had reached limits.sessionsPerPrincipal, or their realm its limit in realmLimits.")
+	descLogins          = describe("authentications_total", "Log-in attempts. The result is ok, denied or failed. failed means that the router could not check the "+
 		"credentials, or that the client did not finish logging in. Unknown realms and methods get the label value "+
 		"other.", "realm", "method", "result")
-	descGuesses = describe("authentications_delayed_total", "Failed log-ins whose answer was delayed because of earlier failures with the same name and address.")
-	descBeyond  = describe("refused_total", "Requests that were refused because of a limit. The label names the field of spec.limits.", "limit")
-	descLimit   = describe("limit", "The configured value of each field of spec.limits, in bytes, in seconds or as a count. 0 means that there is no limit.", "limit")
+	descLoginsDelayed = describe("authentications_delayed_total", "Failed log-ins whose answer was delayed because of earlier failures with the same name and address.")
+	descLimitRefusals = describe("refused_total", "Requests that were refused because of a limit. The label names the field of spec.limits.", "limit")
+	descLimit         = describe("limit", "The configured value of each field of spec.limits, in bytes, in seconds or as a count. 0 means that there is no limit.", "limit")
 )
 
-var descRPC = []*prometheus.Desc{descInFlight, descQueued, descHeld, descCanceled, descTimedOut, descRerouted, descAgain, descCrowded, descLogins, descGuesses, descBeyond, descLimit}
+var descRPC = []*prometheus.Desc{descInFlight, descQueued, descHeld, descCanceled, descTimedOut, descRerouted, descResent, descSessionsRefused, descLogins, descLoginsDelayed, descLimitRefusals, descLimit}
 
 // collectRPC emits each realm's call and log-in metrics, the configured limits, and the refusals that those limits have
 // caused.
 func (r *Collector) collectRPC(out *sink) {
 	_, open := r.Realms.Open()
 	for _, found := range out.realms {
-		of := out.of(found.Name)
+		of := out.forRealm(found.Name)
 		c := found.Dealer.Counts()
 		of.gauge(descInFlight, float64(open[found.Name]+found.HTTP.Open()))
 		of.gauge(descQueued, float64(c.Queued))
@@ -38,17 +38,19 @@ func (r *Collector) collectRPC(out *sink) {
 		of.counter(descCanceled, c.Canceled)
 		of.counter(descTimedOut, c.TimedOut)
 		of.counter(descRerouted, c.Rerouted)
-		of.counter(descAgain, c.Resent)
+		of.counter(descResent, c.Resent)
 	}
 	refused := r.Realms.LimitRefusals()
-	out.counter(descBeyond, refused.Registrations, "registrations")
-	out.counter(descBeyond, refused.CallsInFlight, "callsInFlight")
-	out.counter(descBeyond, refused.CallMemory, "callMemory")
-	out.counter(descBeyond, refused.Subscriptions, "subscriptions")
-	out.counter(descBeyond, refused.Memory+r.Clients.Stats.MemoryRefused.Load(), "memory")
-	r.Logins.Counts(func(realm, method, result string, n uint64) { out.of(realm).counter(descLogins, n, method, result) })
-	out.counter(descGuesses, r.Logins.Delayed())
-	out.counter(descCrowded, r.Realms.Refused())
+	out.counter(descLimitRefusals, refused.Registrations, "registrations")
+	out.counter(descLimitRefusals, refused.CallsInFlight, "callsInFlight")
+	out.counter(descLimitRefusals, refused.CallMemory, "callMemory")
+	out.counter(descLimitRefusals, refused.Subscriptions, "subscriptions")
+	out.counter(descLimitRefusals, refused.Memory+r.Clients.Stats.MemoryRefused.Load(), "memory")
+	r.Logins.Counts(func(realm, method, result string, n uint64) {
+		out.forRealm(realm).counter(descLogins, n, method, result)
+	})
+	out.counter(descLoginsDelayed, r.Logins.Delayed())
+	out.counter(descSessionsRefused, r.Realms.Refused())
 	for name, value := range r.limitValues() {
 		out.gauge(descLimit, value, name)
 	}

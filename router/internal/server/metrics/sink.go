@@ -73,7 +73,7 @@ func (s *sink) counter(d *prometheus.Desc, v uint64, labels ...string) {
 
 // forRealm returns a sink that counts series against the share of realm, and prefixes their label values with realm and
 // labels.
-func (s *sink) of(realm string, labels ...string) realmSink {
+func (s *sink) forRealm(realm string, labels ...string) realmSink {
 	return realmSink{all: s, labels: slices.Clip(append([]string{realm}, labels...))}
 }
 

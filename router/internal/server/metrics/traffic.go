@@ -12,14 +12,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 )
 
-var ofEntry = []string{"realm", "wamp_service", "procedure", "match", "instances"}
+var trafficLabels = []string{"realm", "wamp_service", "procedure", "match", "instances"}
 
 var (
 	descEntryCalls = describe("traffic_calls_total", "Calls for each entry of spec.traffic, counted at the callee's router. The outcome is ok, timeout, or error if "+
 		"the callee answered with an error or was lost. The label instances is empty for callees that match no entry. "+
 		"In a WampService that declares more than 10 procedures and patterns, a procedure gets series with its first call. Calls "+
-		"beyond the limit of series have empty labels procedure and match.", slices.Concat(ofEntry, []string{"outcome"})...)
-	descEntryTime = describe("traffic_call_duration_seconds", "Time that callees took to answer, for each entry of spec.traffic. A call that times out counts with the time until its timeout.", ofEntry...)
+		"beyond the limit of series have empty labels procedure and match.", slices.Concat(trafficLabels, []string{"outcome"})...)
+	descEntryTime = describe("traffic_call_duration_seconds", "Time that callees took to answer, for each entry of spec.traffic. A call that times out counts with the time until its timeout.", trafficLabels...)
 )
 
 var descTraffic = []*prometheus.Desc{descEntryCalls, descEntryTime}
@@ -99,13 +99,13 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 		id := r.Realms.Node.ProcedureID(p.key)
 		counts := p.realm.Dealer.TrafficCounts(id)
 		if !r.Realms.IsLargeService(d.Service) {
-			totalsOf(counts).report(out.of(p.key.Realm, d.Service, p.key.URI, p.key.Match.String()), p.figures)
+			totalsOf(counts).report(out.forRealm(p.key.Realm, d.Service, p.key.URI, p.key.Match.String()), p.figures)
 			continue
 		}
 		service, known := services[d.Service]
 		if !known {
 			remainder := totalsOf(p.realm.Dealer.TrafficRemainder(id))
-			reserved, ok := out.of(p.key.Realm, d.Service, "", "").reserve(len(remainder) * seriesPerEntry)
+			reserved, ok := out.forRealm(p.key.Realm, d.Service, "", "").reserve(len(remainder) * seriesPerEntry)
 			if ok {
 				service = &largeService{id: d.Service, remainder: remainder, out: reserved, figures: p.figures}
 			} else {
@@ -148,7 +148,7 @@ func (r *Collector) collectCalled(out *sink, called []calledProcedure) {
 				continue
 			}
 			series := len(p.service.remainder) * seriesPerEntry
-			reserved, ok := out.of(p.key.Realm, p.service.id, p.key.URI, p.key.Match.String()).reserve(series)
+			reserved, ok := out.forRealm(p.key.Realm, p.service.id, p.key.URI, p.key.Match.String()).reserve(series)
 			if !ok {
 				p.service.remainder.add(p.counts)
 				continue

@@ -19,7 +19,7 @@ func TestCallWithoutAnOutcomeIsNotOK(t *testing.T) {
 	metrics := make(chan prometheus.Metric, seriesPerEntry)
 	out := &sink{out: metrics, spare: seriesPerEntry}
 	totals := totalsOf(maps.All(map[string]*dealer.ServedCounts{"canary": counts}))
-	totals.report(out.of("realm1", "api", "api.get", "exact"), &dealer.Figures{})
+	totals.report(out.forRealm("realm1", "api", "api.get", "exact"), &dealer.Figures{})
 	close(metrics)
 	if len(metrics) == 0 {
 		t.Fatal("the entry has no series")

@@ -55,7 +55,7 @@ func (r *Set) brokerLimits(realm string) broker.Limits {
 func (r *Set) CountList(realm string, bytes int) { r.Limits.Realms.ForceLasting(realm, bytes) }
 
 // hasSessionLimit reports whether a cluster-wide limit on sessions, per principal or per realm, applies to s.
-func (r *Set) limitsCount(s *session.Session) bool {
+func (r *Set) hasSessionLimit(s *session.Session) bool {
 	if r.Limits.SessionsPerPrincipal > 0 && s.Identity.Method != auth.Anonymous {
 		return true
 	}

@@ -80,7 +80,7 @@ func selection(s *v1alpha1.CalleeSelection) (cluster.Selection, cluster.KeySourc
 	return cluster.ByKey, cluster.KeySource{Keyword: s.Key.Keyword}
 }
 
-func remembered(history []v1alpha1.EventHistory) []broker.HistoryRule {
+func historyRules(history []v1alpha1.EventHistory) []broker.HistoryRule {
 	var rules []broker.HistoryRule
 	for _, h := range history {
 		rule := broker.HistoryRule{URI: h.URI, Limit: int(*h.Limit)}
@@ -135,7 +135,7 @@ func failover(f *v1alpha1.Failover) *registry.Failover {
 }
 
 // measuredProcedures maps each realm's name to the declared procedures, for which its dealer keeps call statistics.
-func measured(procedures []effective) map[string][]dealer.Declared {
+func measuredProcedures(procedures []effectiveProcedure) map[string][]dealer.Declared {
 	all := map[string][]dealer.Declared{}
 	for _, p := range procedures {
 		match, _ := cluster.ParseMatch(string(p.Spec.Match))

@@ -14,8 +14,8 @@ const keptEndings = 4096
 // endings maps the session IDs of this router's recently ended callees to the way they ended. It holds only callees that
 // crashed or that the router ended, not callees that said GOODBYE.
 type endings struct {
-	mu            sync.Mutex
-	newer, oldest map[wamp.ID]incidents.Ending
+	mu           sync.Mutex
+	newer, older map[wamp.ID]incidents.Ending
 }
 
 // noteEnding records how a callee's session ends, for Set.EndingOf. An empty ending means that the router ends the session.
@@ -28,7 +28,7 @@ func (h *handler) noteEnding(ending incidents.Ending) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if all.newer == nil || len(all.newer) == keptEndings {
-		all.oldest = all.newer
+		all.older = all.newer
 		all.newer = map[wamp.ID]incidents.Ending{}
 	}
 	all.newer[h.session.ID] = ending
@@ -38,7 +38,7 @@ func (h *handler) noteEnding(ending incidents.Ending) {
 func (all *endings) forget() {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	all.oldest = all.newer
+	all.older = all.newer
 	all.newer = nil
 }
 
@@ -58,7 +58,7 @@ func (h *handler) noteLeave() {
 func (r *Set) EndingOf(session wamp.ID) incidents.Ending {
 	r.endings.mu.Lock()
 	defer r.endings.mu.Unlock()
-	for _, generation := range []map[wamp.ID]incidents.Ending{r.endings.newer, r.endings.oldest} {
+	for _, generation := range []map[wamp.ID]incidents.Ending{r.endings.newer, r.endings.older} {
 		ending, known := generation[session]
 		if known {
 			return ending

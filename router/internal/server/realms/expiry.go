@@ -16,7 +16,7 @@ const (
 	expiryLead = 30 * time.Second
 	// nonCalleeLeadDivisor shortens expiryLead for a session without registrations, which the router begins to close only in
 	// the last tenth of that time.
-	lastPart = 10
+	nonCalleeLeadDivisor = 10
 	// tokenExpired is the GOODBYE message for a session whose token expires.
 	tokenExpired = "the token has expired: connect again with a new one"
 )
@@ -70,7 +70,7 @@ func (h *handler) scheduleExpiry() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		if e.identity == token && !e.ending {
-			e.timer = time.AfterFunc(time.Until(token.Expires)-lead/lastPart, func() { h.expire(token) })
+			e.timer = time.AfterFunc(time.Until(token.Expires)-lead/nonCalleeLeadDivisor, func() { h.expire(token) })
 		}
 	})
 }

@@ -22,7 +22,7 @@ var _ interface {
 } = host{}
 
 // withRealm calls f with the named realm. It does nothing if the Set has no such realm.
-func (h host) in(name string, f func(*Realm)) {
+func (h host) withRealm(name string, f func(*Realm)) {
 	if realm := h.Get(name); realm != nil {
 		f(realm)
 	}
@@ -37,7 +37,7 @@ func (h host) Event(name string, e *cluster.Event) cluster.Waiter {
 }
 
 // Meta implements cluster.Host.
-func (h host) Meta(e *cluster.MetaEvent) { h.in(e.Realm, func(r *Realm) { r.meta.Event(e) }) }
+func (h host) Meta(e *cluster.MetaEvent) { h.withRealm(e.Realm, func(r *Realm) { r.meta.Event(e) }) }
 
 // WantsMeta reports whether Meta needs a realm's meta events of the given kind. It returns true for a realm that this router
 // does not serve, because calls may be waiting for some of those events.
@@ -48,7 +48,7 @@ func (h host) WantsMeta(name string, kind cluster.MetaKind) bool {
 
 // Message implements cluster.Host.
 func (h host) Message(name string, session wamp.ID, message []byte) {
-	h.in(name, func(r *Realm) { r.meta.Message(session, message) })
+	h.withRealm(name, func(r *Realm) { r.meta.Message(session, message) })
 }
 
 // Revoke implements cluster.Host.
@@ -57,16 +57,18 @@ func (h host) Revoke(name string, session, registration wamp.ID) {
 		service.Revoke(registration, wamp.ErrProcedureAlreadyExists)
 		return
 	}
-	h.in(name, func(r *Realm) { r.meta.Revoke(session, registration, wamp.ErrProcedureAlreadyExists) })
+	h.withRealm(name, func(r *Realm) { r.meta.Revoke(session, registration, wamp.ErrProcedureAlreadyExists) })
 }
 
 // Kept implements cluster.Host.
 func (h host) Kept(name string, yield func(*cluster.Event) bool) {
-	h.in(name, func(r *Realm) { r.Broker.Kept(yield) })
+	h.withRealm(name, func(r *Realm) { r.Broker.Kept(yield) })
 }
 
 // Keep implements cluster.Host.
-func (h host) Keep(name string, e *cluster.Event) { h.in(name, func(r *Realm) { r.Broker.Keep(e) }) }
+func (h host) Keep(name string, e *cluster.Event) {
+	h.withRealm(name, func(r *Realm) { r.Broker.Keep(e) })
+}
 
 // Changed implements cluster.Host.
 func (h host) Changed(key cluster.ProcedureKey) {

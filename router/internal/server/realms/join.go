@@ -18,7 +18,7 @@ func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wam
 	most, elsewhere := r.Limits.SessionsPerPrincipal, 0
 	succeeds := r.successionOf(in, &identity, hello)
 	if most > 0 && counted {
-		elsewhere = r.elsewhere(in, identity.AuthID, most, succeeds)
+		elsewhere = r.sessionsElsewhere(in, identity.AuthID, most, succeeds)
 	}
 	h, refused := r.enter(s, in, identity, id, elsewhere, hello, succeeds)
 	if refused != nil {
@@ -65,7 +65,7 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	s.Realm, s.Identity, s.Access = in.Name, identity, &in.Access
 	s.OwnIDs = in.Access.Load().OwnIDs()
 	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s), joined: uint32(time.Now().Unix())}
-	h.moves, _ = hello.AuthExtra.Bool(move.AbleKey)
+	h.supportsMoves, _ = hello.AuthExtra.Bool(move.AbleKey)
 	if succeeds != nil {
 		succeeds.first = replaces
 		h.succession = succeeds
@@ -88,13 +88,13 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 // sessionsElsewhere returns how many sessions a principal has at other routers. It stops counting when it reaches limit. It
 // skips anonymous sessions, whatever authid an authenticator gave them. It also skips the session at a stopping router that
 // the new session replaces, but counts any earlier replacement of that session.
-func (r *Set) elsewhere(in *Realm, authID string, most int, succeeds *succession) (n int) {
+func (r *Set) sessionsElsewhere(in *Realm, authID string, limit int, succeeds *succession) (n int) {
 	count := func(info *cluster.SessionInfo) bool {
 		succeeded := succeeds != nil && info.Session == succeeds.predecessor
 		if info.Replica != r.Replica && !succeeded && methodOf(info) != auth.Anonymous {
 			n++
 		}
-		return n < most
+		return n < limit
 	}
 	// Count the marks first: a moving session is added to the session list before its mark is removed, so this order cannot
 	// miss it.

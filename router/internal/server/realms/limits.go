@@ -32,23 +32,23 @@ func NewLimits(l *v1alpha1.RouterLimits, memory *budget.Budget) Limits {
 		Realms: budget.NewRealms(memory, calls),
 		URIs:   uriLimits(l),
 		Dealer: dealer.Limits{
-			CallsInFlight: given(l.CallsInFlight, 65_536), Registrations: given(l.Registrations, 10_000),
+			CallsInFlight: valueOr(l.CallsInFlight, 65_536), Registrations: valueOr(l.Registrations, 10_000),
 			CallMemory: l.CallMemory.Value(), Calls: calls, MessageSize: l.MessageSize.Value(),
 		},
 		Broker: broker.Limits{
-			Subscriptions: unlimited(l.Subscriptions, 10_000), Store: broker.NewStore(memory),
+			Subscriptions: limitOrMax(l.Subscriptions, 10_000), Store: broker.NewStore(memory),
 		},
-		SessionsPerPrincipal: given(l.SessionsPerPrincipal, 0),
+		SessionsPerPrincipal: valueOr(l.SessionsPerPrincipal, 0),
 		rateExempt:           l.RateExempt,
 	}
 }
 
 // uriLimits returns the configured limits for the URIs that clients send, or their defaults.
 func uriLimits(l *v1alpha1.RouterLimits) wamp.URILimits {
-	return wamp.URILimits{Length: given(l.URILength, 4096), Components: given(l.URIComponents, 128)}
+	return wamp.URILimits{Length: valueOr(l.URILength, 4096), Components: valueOr(l.URIComponents, 128)}
 }
 
-func given(value *int32, standard int) int {
+func valueOr(value *int32, standard int) int {
 	if value == nil {
 		return standard
 	}
@@ -56,8 +56,8 @@ func given(value *int32, standard int) int {
 }
 
 // limitOrMax is like valueOr, but returns math.MaxInt for 0, which means no limit in the configuration.
-func unlimited(value *int32, standard int) int {
-	if n := given(value, standard); n > 0 {
+func limitOrMax(value *int32, standard int) int {
+	if n := valueOr(value, standard); n > 0 {
 		return n
 	}
 	return math.MaxInt

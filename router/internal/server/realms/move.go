@@ -67,7 +67,7 @@ type mover struct {
 // and both the client and the realm allow moves.
 func (h *handler) newMover(s departure.Session, deadline time.Time) *mover {
 	m := &mover{Session: s, handler: h}
-	if h.moves && h.set.Refusing.Load() && !h.realm.moves.disabled.Load() {
+	if h.supportsMoves && h.set.Refusing.Load() && !h.realm.moves.disabled.Load() {
 		m.noticeAt = time.Now().Add(noticeAfter)
 		m.lastStart = deadline.Add(-departure.LastAttempt)
 	}

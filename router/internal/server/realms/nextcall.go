@@ -45,7 +45,7 @@ func (n *nextCall) observe(now time.Time) {
 // must have no open call, and its new calls must be held back, so that no answer follows the ping that expected sends.
 func (n *nextCall) expected(now time.Time) bool {
 	h := n.session.handler
-	if h.session.RepeatsCalls() || h.moves || !h.session.Open() {
+	if h.session.RepeatsCalls() || h.supportsMoves || !h.session.Open() {
 		return false
 	}
 	hasTime := n.session.deadline.Sub(now) > refusalsWait

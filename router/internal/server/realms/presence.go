@@ -15,7 +15,7 @@ func (r *Realm) subscribed(topic string) bool {
 
 // list adds the session to the cluster's session list, which publishes on_join.
 func (h *handler) list() {
-	if h.set.limitsCount(h.session) {
+	if h.set.hasSessionLimit(h.session) {
 		h.realm.Cluster.Joined(meta.Info(h.session))
 	} else {
 		h.realm.Cluster.JoinedUncounted(meta.Info(h.session))

@@ -10,7 +10,7 @@ import (
 const (
 	// reconnectWithin applies to the sessions that must reconnect after a split, because other routers have published their
 	// testaments. Their closing is spread over this time, and each gets the same time for its open calls.
-	renewWithin = 10 * time.Second
+	reconnectWithin = 10 * time.Second
 
 	declaredGone = "other routers have published the testaments of this session while its router was out of reach: connect again"
 )
@@ -32,7 +32,7 @@ func (r *Set) restorePresence(with contract.Reunion) {
 		if !declared && !unseen || !h.session.Open() || h.broker.RestorePresence() {
 			continue
 		}
-		if declared && with.Outnumbered && !h.renewing.Swap(true) {
+		if declared && with.Outnumbered && !h.reconnecting.Swap(true) {
 			unannounced = append(unannounced, h)
 		}
 	}
@@ -40,8 +40,8 @@ func (r *Set) restorePresence(with contract.Reunion) {
 		return
 	}
 	r.Log.Warn("ending sessions whose testaments other routers have published", "sessions", len(unannounced))
-	sendInWaves(r.ctx, unannounced, int(renewWithin/waveEvery), func(h *handler, ctx context.Context) {
-		ctx, cancel := context.WithTimeout(ctx, renewWithin)
+	sendInWaves(r.ctx, unannounced, int(reconnectWithin/waveEvery), func(h *handler, ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, reconnectWithin)
 		defer cancel()
 		h.retire(ctx)
 		h.session.Expire(declaredGone)

@@ -21,7 +21,7 @@ const (
 	// that was waiting for its authorizer during the change takes effect later, with an outdated answer.
 	reviewFor = 2 * access.Timeout
 	// reviewConcurrency is the most authorizer calls that one review of existing access makes at a time.
-	reviewers = 32
+	reviewConcurrency = 32
 )
 
 // watchAuthorizers makes the brokers watch the topics whose events invalidate cached authorizer answers. It also starts to
@@ -140,7 +140,7 @@ type reviewRound struct {
 	failed    atomic.Bool
 }
 
-func newReviewRound() *reviewRound { return &reviewRound{open: make(chan struct{}, reviewers)} }
+func newReviewRound() *reviewRound { return &reviewRound{open: make(chan struct{}, reviewConcurrency)} }
 
 // reconsider asks the authorizer again, in the background, about each of grants whose answer is outdated. It calls recheck
 // for each grant that gets a new answer.

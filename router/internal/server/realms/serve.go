@@ -17,7 +17,7 @@ import (
 // Declare applies the settings of declared procedures to the cluster node and to the callees of this router.
 func (r *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	r.Node.SetDeclared(declared)
-	r.declareSilences(declared)
+	r.declareLivenessLimits(declared)
 	r.declarePools(declared)
 }
 
@@ -26,11 +26,11 @@ func (r *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
 func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	history := make(map[string][]broker.HistoryRule, len(docs.Realms))
 	for _, realm := range docs.Realms {
-		history[realm.Spec.Realm] = remembered(realm.Spec.EventHistory)
+		history[realm.Spec.Realm] = historyRules(realm.Spec.EventHistory)
 	}
 	procedures := effectiveProcedures(docs)
 	r.applyCaps(docs)
-	r.serve(rules, history, r.concurrencies(proceduresOf(procedures)), measured(procedures))
+	r.serve(rules, history, r.concurrencies(proceduresOf(procedures)), measuredProcedures(procedures))
 	r.countTraffic(procedures)
 	r.watchAuthorizers(rules)
 	r.applySessionMoves(docs.Realms)
@@ -61,14 +61,14 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 			})
 			found.Broker.SetExport(r.Exporter(name))
 			found.Access.Store(rules)
-			found.remember(history[name])
+			found.setHistory(history[name])
 			found.Dealer.SetConcurrency(concurrency[name])
 			found.Dealer.SetDeclared(declared[name])
 			found.Dealer.SetHasTimeouts(handle.HasTimeouts())
 			r.byName.Store(name, found)
 			handle.RequestKeptEvents()
 		}
-		found.remember(history[name])
+		found.setHistory(history[name])
 		found.Broker.SetExport(r.Exporter(name))
 		last := found.Access.Swap(rules)
 		if last == nil { // the realm was removed and is declared again
@@ -94,7 +94,7 @@ func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.H
 }
 
 // setHistory passes the rules of the event history to the broker, if they have changed.
-func (r *Realm) remember(rules []broker.HistoryRule) {
+func (r *Realm) setHistory(rules []broker.HistoryRule) {
 	if !slices.Equal(r.history, rules) {
 		r.history = rules
 		r.Broker.SetHistory(rules)

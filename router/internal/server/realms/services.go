@@ -11,7 +11,7 @@ import (
 
 // effectiveProcedure is a declared procedure or pattern with its effective settings, including those inherited from its
 // WampService.
-type effective struct {
+type effectiveProcedure struct {
 	*v1alpha1.WampProcedure
 	// service is the WampService that the procedure belongs to, or nil.
 	service *v1alpha1.WampService
@@ -28,7 +28,7 @@ type procedureName struct {
 
 // effectiveProcedures returns the WampProcedures and the entries in spec.procedures of the WampServices, without duplicates.
 // A procedure that belongs to a service inherits the service's settings.
-func effectiveProcedures(docs *config.Documents) (all []effective) {
+func effectiveProcedures(docs *config.Documents) (all []effectiveProcedure) {
 	index := services.NewIndex(docs.Services, docs.Procedures, docs.PartitionPolicy())
 	positions := map[procedureName]int{}
 	for _, p := range docs.Procedures {
@@ -37,7 +37,7 @@ func effectiveProcedures(docs *config.Documents) (all []effective) {
 			p = &v1alpha1.WampProcedure{Spec: spec}
 		}
 		positions[procedureName{p.Spec.Realm, p.Spec.Match, p.Spec.URI}] = len(all)
-		all = append(all, effective{WampProcedure: p, service: service, refined: service != nil})
+		all = append(all, effectiveProcedure{WampProcedure: p, service: service, refined: service != nil})
 	}
 	for _, service := range docs.Services {
 		for _, entry := range service.Spec.Procedures {
@@ -45,7 +45,7 @@ func effectiveProcedures(docs *config.Documents) (all []effective) {
 			if _, listed := positions[name]; !listed {
 				_, spec := index.Lookup(name.realm, name.match, name.uri)
 				positions[name] = len(all)
-				all = append(all, effective{WampProcedure: &v1alpha1.WampProcedure{Spec: spec}, service: service})
+				all = append(all, effectiveProcedure{WampProcedure: &v1alpha1.WampProcedure{Spec: spec}, service: service})
 			}
 			all[positions[name]].covers = entry.Match != v1alpha1.MatchExact
 		}
@@ -53,7 +53,7 @@ func effectiveProcedures(docs *config.Documents) (all []effective) {
 	return all
 }
 
-func proceduresOf(all []effective) []*v1alpha1.WampProcedure {
+func proceduresOf(all []effectiveProcedure) []*v1alpha1.WampProcedure {
 	procedures := make([]*v1alpha1.WampProcedure, len(all))
 	for i, p := range all {
 		procedures[i] = p.WampProcedure

@@ -22,7 +22,7 @@ type silentCallees struct {
 
 // declareLivenessLimits applies failover.unreachableAfter and failover.unresponsiveAfter of the declared procedures, also to
 // callees that are already registered.
-func (r *Set) declareSilences(declared map[cluster.ProcedureKey]cluster.Declaration) {
+func (r *Set) declareLivenessLimits(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	limits := map[wamp.ID]liveness.Limits{}
 	for key, d := range declared {
 		limit := liveness.Limits{Probed: d.Invoke == cluster.First || d.Invoke == cluster.Last}

@@ -20,7 +20,7 @@ func (r *Set) IsLargeService(service string) bool {
 }
 
 // countTraffic makes the dealers count calls by the entries of spec.traffic.
-func (r *Set) countTraffic(procedures []effective) {
+func (r *Set) countTraffic(procedures []effectiveProcedure) {
 	sizes := map[*v1alpha1.WampService]int{}
 	for _, p := range procedures {
 		if p.service != nil {

@@ -62,10 +62,10 @@ func (f *ProblemFinder) authenticates(docs *config.Documents, realm string, regi
 }
 
 // authenticatorProblems returns a problem for each authenticator that is not registered or does not answer.
-func (f *ProblemFinder) ofAuthenticators(docs *config.Documents) []view.Problem {
+func (f *ProblemFinder) authenticatorProblems(docs *config.Documents) []view.Problem {
 	var found []view.Problem
 	for _, a := range f.authenticators(docs) {
-		found = append(found, view.JudgeAuthenticator(&a, time.Now())...)
+		found = append(found, view.EvaluateAuthenticator(&a, time.Now())...)
 	}
 	return found
 }
@@ -75,13 +75,13 @@ func (f *ProblemFinder) Problems() *view.Problems {
 	out := view.NewProblems(f.Find())
 	out.Vacancies = view.MergeVacancies(f.Vacancies())
 	out.Overloads = view.MergeOverloads(f.Overloads())
-	out.Links = f.reporter.linkTroubles()
+	out.Links = f.reporter.unhealthyLinks()
 	out.KeptPlaces = f.reporter.keptPlaces()
 	docs := f.documents()
 	if docs == nil {
 		return out
 	}
-	out.Readings = f.Readings()
+	out.Jobs = f.JobProgress()
 	out.RetainedLosses = f.retainedLosses()
 	for _, a := range f.authenticators(docs) {
 		if a.IsAnswering(time.Now()) {

@@ -28,7 +28,7 @@ type memberState struct {
 	// stopped is true once the history has a RouterStopped entry for the router.
 	stopped bool
 	// supportsNotes is true once the router has sent a note (notes.go), which shows that its release supports them.
-	takesNotes bool
+	supportsNotes bool
 }
 
 // compareMembers returns a history entry for each other router that has joined, begun to stop or been lost since the
@@ -98,7 +98,7 @@ type subjectState struct {
 
 // noteChange updates s for change. entry is the history entry that represents the change: change itself, or the entry that
 // limitAlike has merged it into.
-func (s *subjectState) note(change, entry *incidents.Change) {
+func (s *subjectState) noteChange(change, entry *incidents.Change) {
 	if change.Kind == incidents.InstanceJoined {
 		return
 	}
@@ -275,7 +275,7 @@ func (r *Recorder) noteDepartures(subject view.Subject, before, after map[wamp.I
 	in := r.reporter.realms
 	for session, instance := range before {
 		_, stays := after[session]
-		if stays || instance.router != in.Replica || len(r.departures) == incidents.Kept {
+		if stays || instance.router != in.Replica || len(r.departures) == incidents.MaxEntries {
 			continue
 		}
 		ending := in.EndingOf(session)
@@ -352,7 +352,7 @@ func (r *Recorder) limitAlike(changes []incidents.Change) []incidents.Change {
 			entry = &kept[positions[like][maxAlike-1]]
 			entry.More = true
 		}
-		state.note(&change, entry)
+		state.noteChange(&change, entry)
 	}
 	return kept
 }

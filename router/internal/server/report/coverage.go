@@ -48,7 +48,7 @@ func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster
 
 // lacking returns the sorted URIs of the procedures in wanted that the set has does not cover, either directly or by a
 // pattern. It skips optional procedures.
-func (c coverage) without(wanted iter.Seq[cluster.ProcedureKey], has map[cluster.ProcedureKey]bool) (uris []string) {
+func (c coverage) lacking(wanted iter.Seq[cluster.ProcedureKey], has map[cluster.ProcedureKey]bool) (uris []string) {
 	registered := func(key cluster.ProcedureKey) bool {
 		if has[key] || key.Match != cluster.Exact {
 			return has[key]
@@ -67,10 +67,10 @@ func (c coverage) without(wanted iter.Seq[cluster.ProcedureKey], has map[cluster
 
 // describeLacks fills in the fields of state that list the procedures which instance i has not registered.
 func (c coverage) describeLacks(state *v1alpha1.RouterInstanceState, i *instance) {
-	served := c.without(maps.Keys(c.served), i.procedures)
+	served := c.lacking(maps.Keys(c.served), i.procedures)
 	state.Lacks = len(served)
 	state.Lacked = v1alpha1.NewURIList(served[:min(len(served), v1alpha1.MaxLackedProcedures)]...)
-	listed := c.without(slices.Values(c.listed), i.procedures)
+	listed := c.lacking(slices.Values(c.listed), i.procedures)
 	state.LacksListed = len(listed)
 	state.LackedListed = v1alpha1.NewURIList(listed[:min(len(listed), v1alpha1.MaxLackedProcedures)]...)
 }
@@ -83,7 +83,7 @@ func (c coverage) missing(registered []cluster.ProcedureInfo, allServed bool) []
 		all[registered[i].ProcedureKey] = true
 	}
 	if allServed {
-		return c.without(slices.Values(c.listed), all)
+		return c.lacking(slices.Values(c.listed), all)
 	}
-	return c.without(slices.Values(slices.AppendSeq(slices.Clone(c.listed), maps.Keys(all))), c.served)
+	return c.lacking(slices.Values(slices.AppendSeq(slices.Clone(c.listed), maps.Keys(all))), c.served)
 }

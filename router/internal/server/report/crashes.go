@@ -44,10 +44,10 @@ func (r *Recorder) recordDepartures(all []formerInstance) {
 // crashes tracks the recent crashes of each instance in the whole cluster. It is safe for concurrent use.
 type crashes struct {
 	mu     sync.Mutex
-	series map[crashing]*view.Repeats
+	series map[crashKey]*view.FailureSeries
 }
 
-type crashing struct {
+type crashKey struct {
 	subject  view.Subject
 	instance string
 }
@@ -55,7 +55,7 @@ type crashing struct {
 func (c *crashes) add(left *formerInstance, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	key := crashing{left.Subject, left.Instance}
+	key := crashKey{left.Subject, left.Instance}
 	series := c.series[key]
 	switch {
 	case series != nil && now.Add(-left.Stayed).Before(series.Last.Add(-2*settleTime)):
@@ -63,9 +63,9 @@ func (c *crashes) add(left *formerInstance, now time.Time) {
 	case series == nil && len(c.series) == maxCrashing:
 		return
 	case series == nil:
-		series = &view.Repeats{}
+		series = &view.FailureSeries{}
 		if c.series == nil {
-			c.series = map[crashing]*view.Repeats{}
+			c.series = map[crashKey]*view.FailureSeries{}
 		}
 		c.series[key] = series
 	}
@@ -77,10 +77,10 @@ func (c *crashes) find(r *Reporter) (found []view.Problem) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.series, func(_ crashing, series *view.Repeats) bool { return now.Sub(series.Last) > view.MaxCrashPause })
+	maps.DeleteFunc(c.series, func(_ crashKey, series *view.FailureSeries) bool { return now.Sub(series.Last) > view.MaxCrashPause })
 	for key, series := range c.series {
 		if _, declared := r.subjectOf(keyOf(key.subject)); declared {
-			found = append(found, view.JudgeCrashes(key.subject, series, now)...)
+			found = append(found, view.EvaluateCrashes(key.subject, series, now)...)
 		}
 	}
 	return found

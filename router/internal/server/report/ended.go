@@ -78,11 +78,11 @@ func explainDenial(group *view.CallGroup, role *auth.Role) {
 	own := role.ForClient(group.AuthID, group.Attributes)
 	call := access.Request{Action: auth.Call, URI: group.URI}
 	general := withPlaceholders(group, role.UnfilledAttribute())
-	blame := access.Blame(role, group.AuthID, group.Attributes, call)
+	explanation := access.ExplainPlaceholders(role, group.AuthID, group.Attributes, call)
 	switch {
 	case own.Asks(cluster.Exact, group.URI) != nil: // an authorizer decides
-	case blame != "":
-		group.Detail = blame
+	case explanation != "":
+		group.Detail = explanation
 	case own != role && general != group.URI:
 		group.Permission = fmt.Sprintf("{uri: %q, allow: [call]}", general)
 	case !own.Allows(auth.Call, group.URI) && !access.RefusesAll(role, call):

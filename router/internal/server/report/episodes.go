@@ -99,8 +99,8 @@ func (r *Recorder) recordState(key episodeKey, e *episode, p *view.Problem, firs
 func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, step *stepCalls, now time.Time) {
 	last := cmp.Or(p.Last, now)
 	began := cmp.Or(p.Since, last)
-	if series := r.series[key.subject]; key.concernsCalls() && series != nil && !isOfRejections(p) {
-		if step == nil || !r.isNews(key, step) {
+	if series := r.series[key.subject]; key.concernsCalls() && series != nil && !isRejectionProblem(p) {
+		if step == nil || !r.hasUnexplainedFailures(key, step) {
 			e.recovered = e.recovered || step != nil
 			return
 		}
@@ -123,7 +123,7 @@ func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, s
 
 // hasUnexplainedFailures reports whether step has failed calls of the kind in key that no recent outage or change of
 // instances explains.
-func (r *Recorder) isNews(key episodeKey, step *stepCalls) bool {
+func (r *Recorder) hasUnexplainedFailures(key episodeKey, step *stepCalls) bool {
 	state := cmp.Or(r.subjects[key.subject], &subjectState{})
 	switch key.reason {
 	case view.CallsDenied:
@@ -132,7 +132,7 @@ func (r *Recorder) isNews(key episodeKey, step *stepCalls) bool {
 		return step.unserved > 0 && !state.inOutage && time.Since(state.outageEnded) > view.SeriesStep
 	}
 	others := step.effect.Failed - step.denied - step.unserved
-	return others > step.lost || step.lost > 0 && time.Since(state.disturbed) > aftermath
+	return others > step.lost || step.lost > 0 && time.Since(state.disturbed) > impactAfter
 }
 
 // withinStep returns a copy of a CallsFail problem with only the counts of step, the last sampling interval, because the
@@ -144,7 +144,7 @@ func (r *Recorder) withinStep(key episodeKey, p *view.Problem, step *stepCalls) 
 	}
 	current := *p
 	current.Calls = &view.CallCounts{Errors: step.raised, Timeouts: step.timeouts, Refused: step.refused, Failing: p.Calls.Failing}
-	if state := r.subjects[key.subject]; state == nil || time.Since(state.disturbed) > aftermath {
+	if state := r.subjects[key.subject]; state == nil || time.Since(state.disturbed) > impactAfter {
 		current.Calls.Lost = step.lost
 	}
 	return &current
@@ -152,14 +152,14 @@ func (r *Recorder) withinStep(key episodeKey, p *view.Problem, step *stepCalls) 
 
 // isRejectionProblem reports whether p is about a callee that rejects calls (view.IsRejection). stepCalls does not count
 // such calls as failed.
-func isOfRejections(p *view.Problem) bool { return p.Reason == view.CallsFail && p.Calls == nil }
+func isRejectionProblem(p *view.Problem) bool { return p.Reason == view.CallsFail && p.Calls == nil }
 
 // idOf returns the ID of a problem's entry in the history.
 func idOf(p *view.Problem) string {
 	switch {
 	case p.Router != "":
 		return string(p.Reason) + " " + p.Router
-	case isOfRejections(p):
+	case isRejectionProblem(p):
 		return incidents.CallsRejected
 	case p.Reason == view.CallsFail:
 		return string(p.Reason) + " " + p.Calls.MainFailure()
@@ -169,7 +169,7 @@ func idOf(p *view.Problem) string {
 
 func (r *Recorder) beginEpisode(key episodeKey, e *episode, p *view.Problem, at, until time.Time) {
 	r.newEpisodes++
-	e.change = incidents.Change{At: at, Until: until, Kind: incidents.ProblemFound, Subject: key.subject, Router: p.Router, ID: idOf(p), Detail: p.Gist()}
+	e.change = incidents.Change{At: at, Until: until, Kind: incidents.ProblemFound, Subject: key.subject, Router: p.Router, ID: idOf(p), Detail: p.SummaryWithCause()}
 	if r.newEpisodes <= maxNewEpisodes {
 		r.add(e.change)
 	}

@@ -29,12 +29,12 @@ func (r *refusals) update(count uint64, now time.Time) bool {
 
 // capacityMonitor detects that the router refuses clients because of limits.memory or limits.connections. It ignores limits
 // per session or address, which do not mean that the router is full.
-type fullness struct {
+type capacityMonitor struct {
 	clients             *transport.Stats
 	memory, connections refusals
 }
 
-func (f *fullness) find(r *Reporter) []view.Problem {
+func (f *capacityMonitor) find(r *Reporter) []view.Problem {
 	memory := f.clients.MemoryRefused.Load() + r.realms.LimitRefusals().Memory
 	now := time.Now()
 	problem := func(limit string, series *refusals) []view.Problem {

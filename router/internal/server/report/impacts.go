@@ -12,8 +12,8 @@ import (
 // Calls are attributed to a change, such as a take-over, if they end at most impactBefore before it or impactAfter after it.
 // Calls to an unresponsive instance time out before it is replaced, and a queued call ends some time after the take-over.
 const (
-	prelude   = 10 * time.Second
-	aftermath = 15 * time.Second
+	impactBefore = 10 * time.Second
+	impactAfter  = 15 * time.Second
 )
 
 // batch counts calls of one service or procedure that ended in one sampling interval.
@@ -79,9 +79,9 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 	change := problem
 	state := r.subjects[subject]
 	switch {
-	case state != nil && !state.disturbed.IsZero() && (state.inOutage || now.Sub(state.disturbed) <= aftermath):
+	case state != nil && !state.disturbed.IsZero() && (state.inOutage || now.Sub(state.disturbed) <= impactAfter):
 		change = incidents.Impact{At: state.entryAt, Subject: state.entry}
-	case problem.At.IsZero() && now.Sub(r.routerLeaving) <= aftermath:
+	case problem.At.IsZero() && now.Sub(r.routerLeaving) <= impactAfter:
 		change = incidents.Impact{At: r.routerLeft}
 	case problem.At.IsZero():
 		change.At = r.recordLoss(series, now)
@@ -90,7 +90,7 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 	for _, b := range series.unattributed {
 		age := now.Sub(b.At)
 		into := &change
-		if b.rejected || age >= prelude+view.SeriesStep {
+		if b.rejected || age >= impactBefore+view.SeriesStep {
 			into = &problem
 		}
 		switch {
@@ -103,7 +103,7 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 			r.log.AddUnexplained(b.Impact)
 			b.listed = true
 			kept = append(kept, b)
-		case age < prelude || b.Failed > 0 && age < shortWindow:
+		case age < impactBefore || b.Failed > 0 && age < shortWindow:
 			kept = append(kept, b)
 		}
 	}

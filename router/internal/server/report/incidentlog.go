@@ -13,7 +13,7 @@ const (
 	// logDelay is how long after a change its incident is logged, so that related changes appear in the same log line.
 	logDelay = time.Second
 	// overAfter is the time after an incident's last change at which the incident is considered over.
-	overAfter = aftermath + view.SeriesStep
+	overAfter = impactAfter + view.SeriesStep
 	// maxLoggedSummary is how many bytes of an incident's summary are logged. The limit is needed because clients choose the
 	// names in a summary.
 	maxLoggedSummary = 1024

@@ -18,9 +18,9 @@ import (
 const (
 	// leaseRequestInterval is the longest time between two answers to a session that keeps requesting a lease. A router
 	// answers each request within a fifth of the longest leaseDuration.
-	askingPause = 15 * time.Second
+	leaseRequestInterval = 15 * time.Second
 	// refusedRequestInterval is the longest time between two refused lease requests of a session that keeps trying.
-	refusedPause = 5 * time.Second
+	refusedRequestInterval = 5 * time.Second
 )
 
 // Jobs tracks the lease requests of this router's sessions, to find jobs that fail or run in no instance.
@@ -40,7 +40,7 @@ type Jobs struct {
 	// complete is true if all other routers report the leases that their sessions release.
 	complete bool
 	// gaps maps the procedure that names a job's lease to the recent gaps in the events that the job reads.
-	gaps map[cluster.ProcedureKey][]view.Reading
+	gaps map[cluster.ProcedureKey][]view.JobProgress
 }
 
 type jobKey struct {
@@ -52,7 +52,7 @@ type job struct {
 	// waiting is when the session began to wait for the lease, or zero while it holds the lease. last is the time of the
 	// router's last answer to it.
 	waiting, last time.Time
-	failures      view.Repeats
+	failures      view.FailureSeries
 	// readings is the job's progress in each topic, as of its last lease request. The slice is replaced, never modified.
 	readings []contract.Reading
 }
@@ -68,7 +68,7 @@ func NewJobs() *Jobs {
 		accepted: map[jobKey]*job{},
 		refused:  map[wamp.ID]*refusedJob{},
 		released: map[cluster.ProcedureKey]bool{},
-		gaps:     map[cluster.ProcedureKey][]view.Reading{},
+		gaps:     map[cluster.ProcedureKey][]view.JobProgress{},
 	}
 }
 
@@ -77,7 +77,7 @@ func (j *Jobs) Note(e contract.JobEvent) {
 	now := time.Now()
 	key := jobKey{e.Session, cluster.ProcedureKey{Realm: e.Realm, Match: e.Match, URI: e.URI}}
 	if e.Kind == contract.JobReads {
-		j.noteReadings(key, e.Readings)
+		j.noteProgress(key, e.Readings)
 		return
 	}
 	j.mu.Lock()
@@ -105,7 +105,7 @@ func (j *job) noteAnswer(held bool, now time.Time) {
 	switch {
 	case held:
 		j.waiting = time.Time{}
-	case j.waiting.IsZero() || now.Sub(j.last) > askingPause:
+	case j.waiting.IsZero() || now.Sub(j.last) > leaseRequestInterval:
 		j.waiting = now
 	}
 	j.last = now
@@ -114,7 +114,7 @@ func (j *job) noteAnswer(held bool, now time.Time) {
 func (j *Jobs) noteRefusal(key jobKey, now time.Time) {
 	delete(j.accepted, key)
 	known := j.refused[key.session]
-	if known == nil || now.Sub(known.last) > refusedPause {
+	if known == nil || now.Sub(known.last) > refusedRequestInterval {
 		known = &refusedJob{since: now}
 		j.refused[key.session] = known
 	}
@@ -154,7 +154,7 @@ func (j *Jobs) current(now time.Time) (map[jobKey]job, map[wamp.ID]refusedJob) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	maps.DeleteFunc(j.accepted, func(_ jobKey, one *job) bool { return now.Sub(one.last) > view.MaxJobPause })
-	maps.DeleteFunc(j.refused, func(_ wamp.ID, one *refusedJob) bool { return now.Sub(one.last) > refusedPause })
+	maps.DeleteFunc(j.refused, func(_ wamp.ID, one *refusedJob) bool { return now.Sub(one.last) > refusedRequestInterval })
 	accepted := make(map[jobKey]job, len(j.accepted))
 	for key, one := range j.accepted {
 		accepted[key] = *one
@@ -183,8 +183,8 @@ func (j *Jobs) find(r *Reporter) []view.Problem {
 			continue
 		}
 		one.failures.Instance = instance
-		found = append(found, view.JudgeJobFailures(subject, &one.failures, now)...)
-		if one.waiting.IsZero() || now.Sub(one.last) > askingPause {
+		found = append(found, view.EvaluateJobFailures(subject, &one.failures, now)...)
+		if one.waiting.IsZero() || now.Sub(one.last) > leaseRequestInterval {
 			continue
 		}
 		longest, known := waiting[subject]
@@ -201,7 +201,7 @@ func (j *Jobs) find(r *Reporter) []view.Problem {
 			found = append(found, view.JobWithoutLease(subject, instance, ran))
 		}
 	}
-	return append(found, r.ofRefusedJobs(refused)...)
+	return append(found, r.refusedJobProblems(refused)...)
 }
 
 // leaseIsHeld reports whether any session holds the lease of procedure or of its service. The procedures of a pool have no
@@ -237,7 +237,7 @@ func (j *Jobs) idleSubjects(held map[view.Subject]bool, now time.Time) map[view.
 
 // refusedJobProblems returns a problem for each session in refused, whose lease requests keep being refused. It skips
 // sessions that are not callees of the procedure that they named.
-func (r *Reporter) ofRefusedJobs(refused map[wamp.ID]refusedJob) (found []view.Problem) {
+func (r *Reporter) refusedJobProblems(refused map[wamp.ID]refusedJob) (found []view.Problem) {
 	for session, one := range refused {
 		info, _ := r.realms.Node.Procedure(one.procedure)
 		instance, connected := r.instanceName(session)

@@ -14,19 +14,19 @@ import (
 const breaksApart = time.Minute
 
 // unhealthyLinks returns this router's links that have recently broken, are slow, or lead to a router that keeps restarting.
-func (r *Reporter) linkTroubles() []view.LinkTrouble {
-	var found []view.LinkTrouble
+func (r *Reporter) unhealthyLinks() []view.UnhealthyLink {
+	var found []view.UnhealthyLink
 	for _, peer := range r.realms.Node.LinkHealth() {
-		trouble := view.LinkTrouble{Routers: view.LinkEnds(r.realms.Replica, peer.Replica), SlowSince: peer.SlowSince}
+		link := view.UnhealthyLink{Routers: view.LinkEnds(r.realms.Replica, peer.Replica), SlowSince: peer.SlowSince}
 		if time.Since(peer.Latest.Last) <= linkhealth.RecentFor {
-			trouble.Breaks = peer.Latest
+			link.Breaks = peer.Latest
 		}
 		lost := view.RestartsRepeatedly(peer.Losses, time.Now())
 		if lost {
-			trouble.Losses[slices.Index(trouble.Routers[:], peer.Replica)] = peer.Losses
+			link.Losses[slices.Index(link.Routers[:], peer.Replica)] = peer.Losses
 		}
-		if lost || trouble.Breaks.Count > 0 || !trouble.SlowSince.IsZero() {
-			found = append(found, trouble)
+		if lost || link.Breaks.Count > 0 || !link.SlowSince.IsZero() {
+			found = append(found, link)
 		}
 	}
 	return found

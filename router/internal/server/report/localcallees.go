@@ -16,7 +16,7 @@ import (
 // rejectionProblems returns a problem for each callee of this router that keeps rejecting most calls. The callee's router
 // evaluates that, because the callers' routers count all procedures that match a service's pattern together. Authenticators
 // are skipped, because their errors are refused log-ins, which any client can cause.
-func (f *ProblemFinder) ofRejections(docs *config.Documents) []view.Problem {
+func (f *ProblemFinder) rejectionProblems(docs *config.Documents) []view.Problem {
 	var found []view.Problem
 	for _, run := range f.reporter.realms.Calls.Runs() {
 		key := cluster.ProcedureKey{Realm: run.Realm, Match: run.Procedure.Match, URI: run.Procedure.URI}
@@ -27,13 +27,13 @@ func (f *ProblemFinder) ofRejections(docs *config.Documents) []view.Problem {
 			continue
 		}
 		subject := view.Subject{Realm: key.Realm, Service: declaredAs.Service, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
-		found = append(found, view.JudgeRejections(subject, run.Instance, &run.Rejections, run.Ended, time.Now())...)
+		found = append(found, view.EvaluateRejections(subject, run.Instance, &run.Rejections, run.Ended, time.Now())...)
 	}
 	return found
 }
 
 // hangingCallProblems returns a problem if calls of a procedure are still open at unreachable callees of this router.
-func (f *ProblemFinder) ofLostCallees(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []view.Problem {
+func (f *ProblemFinder) hangingCallProblems(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []view.Problem {
 	in := f.reporter.realms
 	var instances []string
 	open := 0
@@ -52,5 +52,5 @@ func (f *ProblemFinder) ofLostCallees(spec *v1alpha1.WampProcedureSpec, state *v
 			open += running
 		}
 	}
-	return view.JudgeHangingCalls(spec, instances, open)
+	return view.EvaluateHangingCalls(spec, instances, open)
 }

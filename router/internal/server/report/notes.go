@@ -22,7 +22,7 @@ const (
 	// that it sends.
 	maxNoteBytes = 8 << 20
 	// historyCopies is the number of routers to which a stopping router sends its history.
-	heirs = 2
+	historyCopies = 2
 	// handOverWait is the longest time that a stopping router waits for its Recorder to send the history to other routers.
 	handOverWait = 500 * time.Millisecond
 )
@@ -46,7 +46,7 @@ type receivedNote struct {
 
 // ReceiveNote queues a message from another router's Recorder, or drops it if the queue is full. It never blocks.
 func (r *Recorder) ReceiveNote(from *registry.Member, content string) {
-	r.note(func(p *pendingChanges) {
+	r.updatePending(func(p *pendingChanges) {
 		if p.noteBytes+len(content) <= maxNoteBytes {
 			p.noteBytes += len(content)
 			p.notes = append(p.notes, receivedNote{from.ID, strings.Clone(content)})
@@ -62,7 +62,7 @@ func (r *Recorder) readNotes(received []receivedNote) {
 			continue
 		}
 		if sender := r.members[one.from]; sender != nil {
-			sender.takesNotes = true
+			sender.supportsNotes = true
 			if n.Greets {
 				r.send(&note{}, sender)
 			}
@@ -111,13 +111,13 @@ func (r *Recorder) broadcast(n *note) {
 
 // greet requests a reply from each router that has sent no note yet, to learn whether its release supports notes.
 func (r *Recorder) greet() {
-	silent := r.peers(func(m *memberState) bool { return !m.takesNotes })
+	silent := r.peers(func(m *memberState) bool { return !m.supportsNotes })
 	r.Jobs.setComplete(len(silent) == 0)
 	r.send(&note{Greets: true}, silent...)
 }
 
 // broadcastReleasedLeases tells all other routers which leases this router's sessions have released.
-func (r *Recorder) tellOfJobs() {
+func (r *Recorder) broadcastReleasedLeases() {
 	var ran []view.Subject
 	for _, key := range r.Jobs.takeReleased() {
 		subject, declared := r.reporter.subjectOf(key)
@@ -160,12 +160,12 @@ func (r *Recorder) handOver() {
 	r.sample(time.Now())
 	r.logIncidents(true)
 	history := &note{History: r.HistoryOf(r.reporter, nil)}
-	staying := func(takesNotes bool) []*memberState {
-		return r.peers(func(m *memberState) bool { return m.takesNotes == takesNotes && !m.Draining.Load() })
+	staying := func(supportsNotes bool) []*memberState {
+		return r.peers(func(m *memberState) bool { return m.supportsNotes == supportsNotes && !m.Draining.Load() })
 	}
 	sent := 0
 	for _, member := range slices.Concat(staying(true), staying(false)) {
-		if sent < heirs {
+		if sent < historyCopies {
 			sent += r.send(history, member)
 		}
 	}

@@ -90,7 +90,7 @@ func (p *Past) CouldCall(realm, role, authID string, attributes ownuris.Attribut
 }
 
 // ExpectsCallee implements calllog.Past.
-func (p *Past) Promises(realm string, covering calllog.Pattern, uri string) bool {
+func (p *Past) ExpectsCallee(realm string, covering calllog.Pattern, uri string) bool {
 	pattern := cluster.ProcedureKey{Realm: realm, Match: covering.Match, URI: covering.URI}
 	d := p.Realms.Node.Declaration(pattern)
 	if d == nil || d.Service == "" {

@@ -39,11 +39,11 @@ type ProblemFinder struct {
 	// windows maps each procedure that has been called to its sliding window of recent calls.
 	windows map[*dealer.Figures]*callWindow
 	// index is the index of the WampServices in the documents that indexed points to.
-	index   *services.Index
-	indexed *config.Documents
-	full    fullness
-	found   []view.Problem
-	foundAt time.Time
+	index    *services.Index
+	indexed  *config.Documents
+	capacity capacityMonitor
+	found    []view.Problem
+	foundAt  time.Time
 	// vacancies caches the result of Vacancies. Like found, it was computed at foundAt.
 	vacancies []view.Vacancy
 }
@@ -51,7 +51,7 @@ type ProblemFinder struct {
 // NewProblemFinder returns a router's ProblemFinder. documents must return the served documents, or nil while the router's
 // view of the cluster's callees is incomplete.
 func NewProblemFinder(reporter *Reporter, recorder *Recorder, clients *transport.Stats, documents func() *config.Documents) *ProblemFinder {
-	return &ProblemFinder{reporter: reporter, recorder: recorder, full: fullness{clients: clients}, documents: documents}
+	return &ProblemFinder{reporter: reporter, recorder: recorder, capacity: capacityMonitor{clients: clients}, documents: documents}
 }
 
 // Sample records how many calls of each procedure have ended so far.
@@ -104,8 +104,8 @@ func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.useDocuments(docs) || time.Since(f.foundAt) >= problemsValid {
-		f.found, f.vacancies = f.ofCallees(docs)
-		f.found = append(f.found, f.ofFailures(docs)...)
+		f.found, f.vacancies = f.calleeProblems(docs)
+		f.found = append(f.found, f.failureProblems(docs)...)
 		f.foundAt = time.Now()
 	}
 	return f.found, f.vacancies
@@ -124,9 +124,9 @@ func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Prob
 		f.foundAt = time.Time{}
 	}
 	if callees {
-		ofCallees, _ = f.ofCallees(docs)
+		ofCallees, _ = f.calleeProblems(docs)
 	}
-	return ofCallees, f.ofFailures(docs), true
+	return ofCallees, f.failureProblems(docs), true
 }
 
 // useDocuments rebuilds f.index if docs differs from the indexed documents, and reports whether it did.
@@ -141,11 +141,11 @@ func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 
 // failureProblems returns the problems of calls, log-ins, jobs, crashes and limits. It returns each pair of subject and
 // reason only once, since that pair makes up the labels of a metric.
-func (f *ProblemFinder) ofFailures(docs *config.Documents) []view.Problem {
+func (f *ProblemFinder) failureProblems(docs *config.Documents) []view.Problem {
 	found := slices.Concat(
-		f.ofCalls(), f.ofRejections(docs), f.ofDenials(), f.ofAuthenticators(docs),
-		f.recorder.Jobs.find(f.reporter), f.recorder.crashes.find(f.reporter), f.full.find(f.reporter),
-		view.JudgeReadings(f.Readings(), time.Now()),
+		f.callProblems(), f.rejectionProblems(docs), f.denialProblems(), f.authenticatorProblems(docs),
+		f.recorder.Jobs.find(f.reporter), f.recorder.crashes.find(f.reporter), f.capacity.find(f.reporter),
+		view.EvaluateJobProgress(f.JobProgress(), time.Now()),
 	)
 	slices.SortFunc(found, func(a, b view.Problem) int {
 		return cmp.Or(orderSubjects(a.Subject, b.Subject), cmp.Compare(a.Reason, b.Reason), a.Since.Compare(b.Since), cmp.Compare(a.Text, b.Text))
@@ -155,7 +155,7 @@ func (f *ProblemFinder) ofFailures(docs *config.Documents) []view.Problem {
 
 // denialProblems returns the problems of calls that are denied because a recent edit has removed their permission, unless it
 // has been restored.
-func (f *ProblemFinder) ofDenials() []view.Problem {
+func (f *ProblemFinder) denialProblems() []view.Problem {
 	bySubject := map[view.Subject][]view.CallGroup{}
 	for _, group := range f.reporter.realms.Calls.Groups(calllog.PermissionRemoved) {
 		rules := f.reporter.realms.Access(group.Realm)
@@ -171,7 +171,7 @@ func (f *ProblemFinder) ofDenials() []view.Problem {
 	}
 	var found []view.Problem
 	for subject, groups := range bySubject {
-		found = append(found, view.JudgeDenials(subject, groups)...)
+		found = append(found, view.EvaluateDenials(subject, groups)...)
 	}
 	return found
 }
@@ -190,15 +190,15 @@ func (f *ProblemFinder) recentFailures() map[view.Subject][]view.CallGroup {
 	return bySubject
 }
 
-func (f *ProblemFinder) ofCallees(docs *config.Documents) (found []view.Problem, vacancies []view.Vacancy) {
+func (f *ProblemFinder) calleeProblems(docs *config.Documents) (found []view.Problem, vacancies []view.Vacancy) {
 	for _, p := range docs.Procedures {
 		service, _ := f.index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
 		if service != nil {
 			continue // the service is evaluated as a whole below
 		}
 		state := f.reporter.Procedure(admin.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
-		found = append(found, view.JudgeProcedure(&p.Spec, &state)...)
-		found = append(found, f.ofLostCallees(&p.Spec, &state)...)
+		found = append(found, view.EvaluateProcedure(&p.Spec, &state)...)
+		found = append(found, f.hangingCallProblems(&p.Spec, &state)...)
 		if view.IsProcedureVacant(&p.Spec, &state) {
 			subject := view.Subject{Realm: p.Spec.Realm, URI: p.Spec.URI, Match: p.Spec.Match}
 			vacancies = append(vacancies, view.Vacancy{Subject: subject, Invoke: p.Spec.Invoke})
@@ -211,7 +211,7 @@ func (f *ProblemFinder) ofCallees(docs *config.Documents) (found []view.Problem,
 	if len(keys) > 0 {
 		for i, state := range f.reporter.Services(keys) {
 			service := docs.Services[i]
-			found = append(found, view.JudgeService(service, &state)...)
+			found = append(found, view.EvaluateService(service, &state)...)
 			if view.IsServiceVacant(service, &state) {
 				subject := view.Subject{Realm: service.Spec.Realm, Service: service.ID()}
 				vacancies = append(vacancies, view.Vacancy{Subject: subject, Invoke: service.Spec.Invoke})
@@ -221,7 +221,7 @@ func (f *ProblemFinder) ofCallees(docs *config.Documents) (found []view.Problem,
 	return found, vacancies
 }
 
-func (f *ProblemFinder) ofCalls() []view.Problem {
+func (f *ProblemFinder) callProblems() []view.Problem {
 	failures := f.recentFailures()
 	var found []view.Problem
 	for realm := range f.reporter.realms.All {
@@ -235,12 +235,12 @@ func (f *ProblemFinder) ofCalls() []view.Problem {
 			}
 			subject := view.Subject{Realm: realm.Name, URI: figures.URI, Match: v1alpha1.MatchPolicy(figures.Match.String())}
 			recent := f.window(figures).recent(f.reporter.realms.Replica, current)
-			recent.Name(failures[subject])
+			recent.SetExamples(failures[subject])
 			service, _ := f.index.Lookup(subject.Realm, subject.Match, subject.URI)
 			if service != nil {
 				subject.Service = service.ID()
 			}
-			found = append(found, view.JudgeCalls(subject, recent)...)
+			found = append(found, view.EvaluateCalls(subject, recent)...)
 		}
 	}
 	return found

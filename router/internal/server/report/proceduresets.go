@@ -59,7 +59,7 @@ func (s *procedureSets) comparisons() (all []v1alpha1.RouterSetComparison) {
 			if i == other {
 				continue
 			}
-			lacked := s.without(maps.Keys(other.procedures), i.procedures)
+			lacked := s.lacking(maps.Keys(other.procedures), i.procedures)
 			all = append(all, v1alpha1.RouterSetComparison{
 				Set:    s.fingerprint(i),
 				Other:  s.fingerprint(other),

@@ -16,7 +16,7 @@ import (
 
 // noteProgress stores how far a job has read its topics, as measure returns it. Any client can claim to read events, so
 // measure is called only if the job's lease requests have been accepted.
-func (j *Jobs) noteReadings(key jobKey, measure func() []contract.Reading) {
+func (j *Jobs) noteProgress(key jobKey, measure func() []contract.Reading) {
 	j.mu.Lock()
 	known := j.accepted[key]
 	j.mu.Unlock()
@@ -29,8 +29,8 @@ func (j *Jobs) noteReadings(key jobKey, measure func() []contract.Reading) {
 	known.readings = readings
 	for _, r := range readings {
 		if time.Since(r.LastGap) < view.GapShownFor {
-			gap := view.Reading{Topic: r.Topic, LastGap: r.LastGap, LastLoss: r.LastLoss}
-			gaps := view.MergeReadings(append(j.gaps[key.procedure], gap))
+			gap := view.JobProgress{Topic: r.Topic, LastGap: r.LastGap, LastLoss: r.LastLoss}
+			gaps := view.MergeJobProgress(append(j.gaps[key.procedure], gap))
 			j.gaps[key.procedure] = gaps[:min(len(gaps), contract.MaxReadings)]
 		}
 	}
@@ -38,21 +38,21 @@ func (j *Jobs) noteReadings(key jobKey, measure func() []contract.Reading) {
 
 // recentGaps returns copies of the recent gaps in the events that jobs read, keyed by the procedure that names the job's
 // lease. It drops gaps older than view.GapShownFor.
-func (j *Jobs) recentGaps(now time.Time) map[cluster.ProcedureKey][]view.Reading {
+func (j *Jobs) recentGaps(now time.Time) map[cluster.ProcedureKey][]view.JobProgress {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	recent := map[cluster.ProcedureKey][]view.Reading{}
+	recent := map[cluster.ProcedureKey][]view.JobProgress{}
 	for procedure, gaps := range j.gaps {
-		gaps = slices.DeleteFunc(gaps, func(r view.Reading) bool { return now.Sub(r.LastGap) >= view.GapShownFor })
+		gaps = slices.DeleteFunc(gaps, func(r view.JobProgress) bool { return now.Sub(r.LastGap) >= view.GapShownFor })
 		j.gaps[procedure] = gaps
 		recent[procedure] = slices.Clone(gaps)
 	}
-	maps.DeleteFunc(j.gaps, func(_ cluster.ProcedureKey, gaps []view.Reading) bool { return len(gaps) == 0 })
+	maps.DeleteFunc(j.gaps, func(_ cluster.ProcedureKey, gaps []view.JobProgress) bool { return len(gaps) == 0 })
 	return recent
 }
 
 // JobProgress returns how far the jobs of this router's sessions have read their topics.
-func (f *ProblemFinder) Readings() []view.Reading {
+func (f *ProblemFinder) JobProgress() []view.JobProgress {
 	now := time.Now()
 	byProcedure := f.recorder.Jobs.recentGaps(now)
 	accepted, _ := f.recorder.Jobs.current(now)
@@ -61,11 +61,11 @@ func (f *ProblemFinder) Readings() []view.Reading {
 			continue
 		}
 		for _, r := range one.readings {
-			backlog := view.Reading{Topic: r.Topic, Backlog: r.Events, HistoryShare: r.Share, Uncovered: r.Evicted}
+			backlog := view.JobProgress{Topic: r.Topic, Backlog: r.Events, HistoryShare: r.Share, Uncovered: r.Evicted}
 			byProcedure[key.procedure] = append(byProcedure[key.procedure], backlog)
 		}
 	}
-	var all []view.Reading
+	var all []view.JobProgress
 	for procedure, readings := range byProcedure {
 		subject, declared := f.reporter.subjectOf(procedure)
 		if !declared {
@@ -76,5 +76,5 @@ func (f *ProblemFinder) Readings() []view.Reading {
 			all = append(all, r)
 		}
 	}
-	return view.MergeReadings(all)
+	return view.MergeJobProgress(all)
 }

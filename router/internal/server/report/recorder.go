@@ -66,9 +66,9 @@ type Recorder struct {
 	departures []formerInstance
 	// calleeProblems caches the problems of callees, such as NoCallee. listsChanged is true if a callee list has changed
 	// since, so that findProblems must evaluate them again.
-	ofCallees    []view.Problem
-	listsChanged bool
-	episodes     map[episodeKey]*episode
+	calleeProblems []view.Problem
+	listsChanged   bool
+	episodes       map[episodeKey]*episode
 	// delays maps each procedure that has recently delayed a handover to its latest history entry.
 	delays map[view.Subject]*incidents.Change
 	// foundAtStart is the set of problems that already existed when recording began, and that recordState therefore skips.
@@ -122,7 +122,7 @@ func NewRecorder(logger *slog.Logger) *Recorder {
 // Changed notifies the Recorder that a procedure has changed. An empty key means that the router's state or the cluster's
 // membership has changed. It never blocks.
 func (r *Recorder) Changed(key admin.ProcedureKey) {
-	r.note(func(p *pendingChanges) {
+	r.updatePending(func(p *pendingChanges) {
 		switch {
 		case key.Realm == "" || p.all:
 		case len(p.keys) == maxPending:
@@ -136,12 +136,12 @@ func (r *Recorder) Changed(key admin.ProcedureKey) {
 }
 
 // DeclarationsChanged notifies the Recorder that services or declared procedures may have been added or removed.
-func (r *Recorder) DeclarationsChanged() { r.note(func(p *pendingChanges) { p.all = true }) }
+func (r *Recorder) DeclarationsChanged() { r.updatePending(func(p *pendingChanges) { p.all = true }) }
 
 // NoteDrain records that this router begins to stop. Calls that fail here from now on are attributed to the drain.
 func (r *Recorder) NoteDrain() { r.drainBegan.Store(new(time.Now())) }
 
-func (r *Recorder) note(change func(*pendingChanges)) {
+func (r *Recorder) updatePending(change func(*pendingChanges)) {
 	r.pendingMu.Lock()
 	defer r.pendingMu.Unlock()
 	change(&r.pending)
@@ -188,7 +188,7 @@ func (r *Recorder) Run(ctx context.Context, finder *ProblemFinder, serving func(
 		case <-step.C:
 			r.compare() // before sample, so that calls can be attributed to the latest changes
 			r.greet()
-			r.tellOfJobs()
+			r.broadcastReleasedLeases()
 			r.sample(time.Now())
 			step.Reset(untilNextStep())
 		case done := <-r.stopping:
@@ -236,7 +236,7 @@ func (r *Recorder) begin() {
 	r.readNotes(notes)
 	r.greet()
 	ofCallees, ofFailures, _ := r.finder.findNow(true)
-	r.ofCallees = ofCallees
+	r.calleeProblems = ofCallees
 	for _, found := range slices.Concat(ofCallees, ofFailures) {
 		r.foundAtStart[episodeOf(&found)] = true
 	}

@@ -114,15 +114,15 @@ func (r *Recorder) sample(now time.Time) {
 
 // findProblems returns the current problems. It reuses the cached problems of callees unless they may have changed.
 func (r *Recorder) findProblems() []view.Problem {
-	judge := r.listsChanged || slices.ContainsFunc(r.ofCallees, func(p view.Problem) bool {
+	reevaluate := r.listsChanged || slices.ContainsFunc(r.calleeProblems, func(p view.Problem) bool {
 		return p.Reason == view.CalleesFailing || p.Reason == view.NoUsableCallee // a callee's ejection expires without a notification
 	})
-	ofCallees, ofFailures, ok := r.finder.findNow(judge)
-	if ok && judge {
-		r.ofCallees = ofCallees
+	ofCallees, ofFailures, ok := r.finder.findNow(reevaluate)
+	if ok && reevaluate {
+		r.calleeProblems = ofCallees
 		r.listsChanged = false
 	}
-	return append(ofFailures, r.ofCallees...)
+	return append(ofFailures, r.calleeProblems...)
 }
 
 // readCalls maps each service or procedure to its calls that have ended since the last sample.

@@ -87,7 +87,7 @@ func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answ
 		return &Answer{By: q.By, Err: ErrOptionsTooLarge}
 	}
 	var a Answer
-	end, err := z.open.Begin(ctx, turnOf(session, q))
+	end, err := z.open.Begin(ctx, queueEntry(session, q))
 	clears := z.clears(q.By.Realm)
 	if err == nil {
 		a, err = z.call(ctx, session.Details, q)
@@ -102,8 +102,8 @@ func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answ
 
 // queueEntry returns the parameters with which q queues for its authorizer. If the client disconnects meanwhile, only a
 // REGISTER or SUBSCRIBE is dropped, because calls and publications still take effect.
-func turnOf(session Asker, q *Question) opencalls.Call {
-	call := opencalls.Call{Realm: q.By.Realm, Procedure: q.By.Procedure, Group: strconv.FormatUint(uint64(session.ID), 36), Patience: Timeout}
+func queueEntry(session Asker, q *Question) opencalls.Call {
+	call := opencalls.Call{Realm: q.By.Realm, Procedure: q.By.Procedure, Group: strconv.FormatUint(uint64(session.ID), 36), SilenceTimeout: Timeout}
 	authID, _ := session.Details["authid"].(string)
 	call.Subject = authID + " " + q.URI
 	if q.Action == auth.Register || q.Action == auth.Subscribe {

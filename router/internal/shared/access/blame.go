@@ -13,40 +13,40 @@ import (
 // ExplainPlaceholders returns a sentence that explains a denial, if the cause is that the client's authid or attribute does
 // not fit a placeholder in the role's permissions. Otherwise it returns "". role must still have its placeholders, and
 // attributes may be nil.
-func Blame(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
+func ExplainPlaceholders(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
 	if attributes == nil {
 		attributes = ownuris.Value("")
 	}
-	return cmp.Or(blameAuthID(role, authID, attributes, r), blameAttribute(role, authID, attributes, r))
+	return cmp.Or(explainAuthID(role, authID, attributes, r), explainAttribute(role, authID, attributes, r))
 }
 
 func allows(role *auth.Role, r Request) bool { return Decide(role, r, nil).Allows(r.Action) }
 
 // explainAuthID returns an explanation if r is denied only because authID is not usable as a single URI component. Otherwise
 // it returns "".
-func blameAuthID(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
-	flaw := ownuris.Flaw(authID)
-	if authID == "" || flaw == "" || !strings.Contains(r.URI, authID) {
+func explainAuthID(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
+	problem := ownuris.ComponentProblem(authID)
+	if authID == "" || problem == "" || !strings.Contains(r.URI, authID) {
 		return ""
 	}
 	r.URI = strings.ReplaceAll(r.URI, authID, ownuris.StandIn)
 	if allows(role.ForClient("", attributes), r) || !allows(role.ForClient(ownuris.StandIn, attributes), r) {
 		return ""
 	}
-	return fmt.Sprintf("%s does not stand for the authid %q, because that %s", ownuris.Placeholder, authID, flaw)
+	return fmt.Sprintf("%s does not stand for the authid %q, because that %s", ownuris.Placeholder, authID, problem)
 }
 
 // explainAttribute returns an explanation if r would be allowed with another value of the client's attribute, and otherwise
 // "". The text omits the client's value, because denials are shown in the list of failed calls.
-func blameAttribute(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
+func explainAttribute(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
 	name := role.UnfilledAttribute()
 	if name == "" || allows(role.ForClient(authID, attributes), r) {
 		return ""
 	}
 	value := attributes.Get(name)
-	flaw := ownuris.ValueFlaw(value)
+	problem := ownuris.ValueProblem(value)
 	others := role.AttributeValues(r.Match, r.URI)
-	if flaw != "" {
+	if problem != "" {
 		others = append(others, ownuris.StandIn)
 	}
 	helps := func(other string) bool { return allows(role.ForClient(authID, ownuris.Value(other)), r) }
@@ -58,5 +58,5 @@ func blameAttribute(role *auth.Role, authID string, attributes ownuris.Attribute
 	if !helped {
 		return ""
 	}
-	return fmt.Sprintf("the permission has %s, and the client's attribute %s %s", ownuris.AttributePlaceholder(name), name, cmp.Or(flaw, "has another value"))
+	return fmt.Sprintf("the permission has %s, and the client's attribute %s %s", ownuris.AttributePlaceholder(name), name, cmp.Or(problem, "has another value"))
 }

@@ -102,7 +102,7 @@ func CallContinues(before, now *auth.Role, procedure string) bool {
 func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 	call := Request{Action: auth.Call, URI: procedure}
 	continues := false
-	for authID, value := range clientsIn(call, before, now) {
+	for authID, value := range candidateClients(call, before, now) {
 		earlier := before.ForClient(authID, value)
 		if Decide(earlier, call, nil).Refuses(auth.Call) {
 			continue
@@ -119,7 +119,7 @@ func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 
 // RefusesAll reports whether a request is forbidden to every client of a role, whatever an authorizer answers.
 func RefusesAll(role *auth.Role, r Request) bool {
-	for authID, value := range clientsIn(r, role) {
+	for authID, value := range candidateClients(r, role) {
 		if !Decide(role.ForClient(authID, value), r, nil).Refuses(r.Action) {
 			return false
 		}
@@ -129,7 +129,7 @@ func RefusesAll(role *auth.Role, r Request) bool {
 
 // candidateClients yields the pairs of authid and attribute value with which the placeholders of roles can match r. It also
 // yields dummy pairs that represent all other clients.
-func clientsIn(r Request, roles ...*auth.Role) iter.Seq2[string, ownuris.Value] {
+func candidateClients(r Request, roles ...*auth.Role) iter.Seq2[string, ownuris.Value] {
 	var values []string
 	for _, role := range roles {
 		values = append(values, role.AttributeValues(r.Match, r.URI)...)

@@ -71,9 +71,9 @@ func (l *Log) AddDelivery(d Delivery) {
 	g := all.groupOf(deliveryKind{d.Realm, cut(d.Procedure), cut(d.Error), d.Ref.Router})
 	d.Procedure = g.kind.procedure
 	d.Error = g.kind.errorURI
-	slot := &g.latest[g.count%deliveriesPerGroup]
-	d.Instance = keep(slot.Instance, d.Instance)
-	*slot = d
+	entry := &g.latest[g.count%deliveriesPerGroup]
+	d.Instance = keep(entry.Instance, d.Instance)
+	*entry = d
 	g.count++
 	g.last = d.At
 }
@@ -86,7 +86,7 @@ func (all *deliveries) groupOf(kind deliveryKind) *deliveryGroup {
 		all.groups = map[deliveryKind]*deliveryGroup{}
 	}
 	if len(all.groups) == maxDeliveryGroups {
-		delete(all.groups, all.old().kind)
+		delete(all.groups, all.evictionCandidate().kind)
 	}
 	kind.procedure = strings.Clone(kind.procedure)
 	kind.errorURI = strings.Clone(kind.errorURI)
@@ -96,7 +96,7 @@ func (all *deliveries) groupOf(kind deliveryKind) *deliveryGroup {
 }
 
 // evictionCandidate returns the least recently used group among a sample of evictionSample groups.
-func (all *deliveries) old() *deliveryGroup {
+func (all *deliveries) evictionCandidate() *deliveryGroup {
 	var oldest *deliveryGroup
 	seen := 0
 	for _, g := range all.groups {

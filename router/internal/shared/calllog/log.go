@@ -46,7 +46,7 @@ type Pattern struct {
 type Past interface {
 	// ExpectsCallee reports whether callers can expect a callee for uri, which matches the declared pattern covering. If
 	// not, a call of uri is the caller's mistake.
-	Promises(realm string, covering Pattern, uri string) bool
+	ExpectsCallee(realm string, covering Pattern, uri string) bool
 	// CouldCall reports whether a client with the given role, authenticated authID and attributes was recently allowed to
 	// call uri.
 	CouldCall(realm, role, authID string, attributes ownuris.Attributes, uri string) bool
@@ -162,7 +162,7 @@ func (l *Log) Add(c *Call) {
 	last := g.newest(0)
 	*last = sample{at: now, caller: keep(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
 	last.timedOutWaiting = c.TimedOutWaiting
-	logged := g.kind.Cause.IsFailedCall() && set.takeLine(g, now)
+	logged := g.kind.Cause.IsFailedCall() && set.allowLogLine(g, now)
 	count := g.count
 	set.mu.Unlock()
 	if logged {
@@ -189,7 +189,7 @@ func (s *groupSet) groupOf(c *Call, now time.Time) *group {
 		s.groups = map[view.CallKind]*group{}
 		s.families = map[familyKey]*family{}
 	case len(s.groups) == maxGroups:
-		s.remove(s.mostDispensable(now))
+		s.remove(s.evictionCandidate(now))
 	}
 	for _, text := range []*string{&kind.Realm, &kind.URI, &kind.Error, &kind.Role} {
 		*text = strings.Clone(*text)
@@ -221,7 +221,7 @@ func (s *groupSet) setFamily(g *group, declared *Pattern) {
 
 // evictionCandidate returns the call group to drop from a full set: an expired group, or else a group of the declared
 // procedure or realm with the most groups. Among these it prefers groups with a single call, and then the least recent.
-func (s *groupSet) mostDispensable(now time.Time) *group {
+func (s *groupSet) evictionCandidate(now time.Time) *group {
 	var worst *group
 	for _, g := range s.groups {
 		last := g.newest(0).at
@@ -257,7 +257,7 @@ func (s *groupSet) leaveFamily(g *group) {
 }
 
 // allowLogLine reports whether the rate limits allow a log line about g now. If so, it counts the line.
-func (s *groupSet) takeLine(g *group, now time.Time) bool {
+func (s *groupSet) allowLogLine(g *group, now time.Time) bool {
 	if now.Sub(g.loggedAt) < logEvery || s.linesUntil.Sub(now) > (lineBurst-1)*linePause {
 		return false
 	}

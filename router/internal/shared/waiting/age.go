@@ -28,7 +28,7 @@ type timeline struct {
 	highest uint64
 	// lastRanked is when a call was last ranked. Thinning raises the results of rank, so it is postponed until that caller's
 	// earlier calls, which other routers may still return, have been ranked too.
-	used time.Time
+	lastRanked time.Time
 }
 
 type sample struct {
@@ -43,7 +43,7 @@ func (t *timeline) note(position uint64, now time.Time) {
 	if n > 0 && now.Sub(t.samples[n-1].at) < sampleInterval {
 		return
 	}
-	if n >= maxSamples && now.Sub(t.used) > OrderWait {
+	if n >= maxSamples && now.Sub(t.lastRanked) > OrderWait {
 		t.thin(now)
 	}
 	t.samples = append(t.samples, sample{now, t.highest})
@@ -70,7 +70,7 @@ func (t *timeline) reset() {
 
 // rank returns the position by which to sort a call that started at since, but was only now assigned position.
 func (t *timeline) rank(position uint64, since, now time.Time) uint64 {
-	t.used = now
+	t.lastRanked = now
 	at := sort.Search(len(t.samples), func(i int) bool { return t.samples[i].at.After(since) })
 	if at == len(t.samples) {
 		return position
@@ -86,7 +86,7 @@ func (m *Machine) begin(c *Call, q *Queue) {
 		c.Since = m.now
 		return
 	}
-	c.lead = c.Position - m.timeline.rank(c.Position, c.Since, m.now)
+	c.rankOffset = c.Position - m.timeline.rank(c.Position, c.Since, m.now)
 	if q.usesHold && len(q.unrouted) > 0 {
 		// A call with an inherited age is sorted before calls that have used a part of their hold time, and only the first
 		// call of a lane is checked for expiry. So treat it as having waited for a callee too, or the calls behind it would

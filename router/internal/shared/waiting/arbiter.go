@@ -17,9 +17,9 @@ const (
 	Renewal = time.Second
 
 	// requestTTL is how long an arbiter keeps a credit request that is not repeated.
-	ticketLife = 3 * Renewal
+	requestTTL = 3 * Renewal
 	// creditTTL is how long an arbiter reserves a callee's capacity for a credit that is not settled.
-	creditLife = Renewal
+	creditTTL = Renewal
 	// spareCalls is added to a credit, for calls that arrive while the credit is in transit. Without it, a queue with steady
 	// arrivals would never become empty.
 	spareCalls = 8
@@ -27,7 +27,7 @@ const (
 
 // CreditRequest asks a callee's arbiter for permission to send the calls that wait at one router. A request with no calls
 // withdraws the previous request.
-type Ticket struct {
+type CreditRequest struct {
 	Calls, Bytes int
 	// Waited is how long the oldest call has waited. It is not a timestamp, because the routers' clocks may differ.
 	Waited time.Duration
@@ -67,12 +67,12 @@ type Arbiter[R comparable] struct {
 	// claims holds the latest credit request of each waiting router, sorted by claim.since.
 	claims []*claim[R]
 	// usage records how long each router's calls have occupied the callee. It is nil without queue.share: Time.
-	ledger *routerLedger[R]
+	usage *routerUsageTable[R]
 }
 
 // claim is an arbiter's record of one router's latest credit request. Calls is decremented as credited calls arrive.
 type claim[R comparable] struct {
-	Ticket
+	CreditRequest
 	from    R
 	since   time.Time // when the router's oldest call began to wait
 	expires time.Time
@@ -100,7 +100,7 @@ func (c *claim[R]) held() int {
 func (a *Arbiter[R]) Empty() bool { return len(a.claims) == 0 }
 
 // Ask stores a router's credit request, replacing its previous request.
-func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
+func (a *Arbiter[R]) Ask(from R, t CreditRequest, now time.Time) {
 	at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.from == from })
 	var previous *claim[R]
 	if at >= 0 {
@@ -114,7 +114,7 @@ func (a *Arbiter[R]) Ask(from R, t Ticket, now time.Time) {
 	if t.Calls <= 0 {
 		return
 	}
-	added := &claim[R]{Ticket: t, from: from, since: now.Add(-t.Waited), expires: now.Add(ticketLife)}
+	added := &claim[R]{CreditRequest: t, from: from, since: now.Add(-t.Waited), expires: now.Add(requestTTL)}
 	a.setDue(added, previous)
 	at = len(a.claims)
 	for at > 0 && a.claims[at-1].since.After(added.since) {
@@ -145,7 +145,7 @@ func (a *Arbiter[R]) free(room int) int {
 // Grant returns the credits to send. room is how many more calls the callee accepts. If room is 0, why is the reason.
 func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[R]) {
 	var parts []int
-	if a.weighs() {
+	if a.sharesByFlows() {
 		parts = a.share(a.free(room), now)
 	}
 	for i, c := range a.claims {
@@ -162,11 +162,11 @@ func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[
 			credit.Calls = min(free, c.demand(now))
 			c.credited = true
 			c.reserved = credit.Calls
-			c.expires = now.Add(creditLife)
+			c.expires = now.Add(creditTTL)
 			if parts != nil {
 				a.charge(c)
 			}
-			if a.ledger != nil {
+			if a.usage != nil {
 				a.chargeTime(c)
 			}
 		case why != 0 && why != Busy && why != c.Reason: // Busy changes too often to report it

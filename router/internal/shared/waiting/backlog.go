@@ -8,7 +8,7 @@ import (
 // AtLimit returns the number of calls whose callees are at their concurrency limit, and when the oldest of these calls began
 // to wait. It visits every lane, so use it for reports, not once per call.
 func (q *Queue) AtLimit() (calls int, since time.Time) {
-	if !slices.ContainsFunc(q.tickets, (*ticket).atLimit) {
+	if !slices.ContainsFunc(q.blocked, (*blockedCallee).atLimit) {
 		return 0, time.Time{}
 	}
 	add := func(lanes laneSet) {
@@ -20,7 +20,7 @@ func (q *Queue) AtLimit() (calls int, since time.Time) {
 		}
 	}
 	add(q.shared)
-	for _, t := range q.tickets {
+	for _, t := range q.blocked {
 		if t.atLimit() {
 			add(t.lanes)
 		}

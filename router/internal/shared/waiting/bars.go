@@ -15,7 +15,7 @@ import (
 const BarLife = 2 * time.Second
 
 // OrderKey identifies calls that must not overtake each other. Fields that do not matter are 0.
-type Way struct {
+type OrderKey struct {
 	// Origin is the hash of the callers' router.
 	Origin    uint64
 	Procedure uint64
@@ -29,7 +29,7 @@ type Way struct {
 type Bars struct {
 	n    atomic.Int32 // len(bars), so that Check needs no lock if it is 0
 	mu   sync.Mutex
-	bars map[Way]bar
+	bars map[OrderKey]bar
 }
 
 type bar struct {
@@ -41,12 +41,12 @@ type bar struct {
 
 // Raise makes Check refuse further calls with the key w, because a call of procedure was returned. It reports whether no bar
 // existed before, in which case the caller must begin to call Expire periodically.
-func (b *Bars) Raise(w Way, procedure, call uint64, why Reason, now time.Time) (first bool) {
+func (b *Bars) Raise(w OrderKey, procedure, call uint64, why Reason, now time.Time) (first bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	first = b.bars == nil
 	if first {
-		b.bars = map[Way]bar{}
+		b.bars = map[OrderKey]bar{}
 	}
 	raised, ok := b.bars[w]
 	if !ok || call > raised.last {
@@ -59,7 +59,7 @@ func (b *Bars) Raise(w Way, procedure, call uint64, why Reason, now time.Time) (
 }
 
 // Check returns why the call with the number call must be returned to its origin, or 0 if no bar applies.
-func (b *Bars) Check(w Way, call uint64) Reason {
+func (b *Bars) Check(w OrderKey, call uint64) Reason {
 	if b.n.Load() == 0 || flaw.Is(flaw.NoBars) {
 		return 0
 	}
@@ -88,7 +88,7 @@ func (b *Bars) Recall(origin, procedure, last uint64) {
 func (b *Bars) Expire(now time.Time) (left bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	maps.DeleteFunc(b.bars, func(_ Way, found bar) bool { return !now.Before(found.expires) })
+	maps.DeleteFunc(b.bars, func(_ OrderKey, found bar) bool { return !now.Before(found.expires) })
 	b.n.Store(int32(len(b.bars)))
 	if len(b.bars) == 0 {
 		b.bars = nil

@@ -7,9 +7,9 @@ import (
 
 // Buffers with a size between these powers of two are pooled. Otherwise a burst of large calls, which fills a link again and
 // again, would allocate a buffer for each brief wait.
-const leastRecycled, mostRecycled = 12, 20
+const minPooledLog2, maxPooledLog2 = 12, 20
 
-var buffers [mostRecycled + 1]sync.Pool
+var buffers [maxPooledLog2 + 1]sync.Pool
 
 // Buffer holds the arguments of a waiting call.
 type Buffer struct{ Bytes []byte }
@@ -48,7 +48,7 @@ func (b *Buffer) Free() {
 
 func poolFor(size int) *sync.Pool {
 	class := bits.Len(uint(size))
-	if class > leastRecycled && class <= mostRecycled {
+	if class > minPooledLog2 && class <= maxPooledLog2 {
 		return &buffers[class]
 	}
 	return nil

@@ -53,7 +53,7 @@ type Call struct {
 
 	// rankOffset is subtracted from Position for sorting. It is 0 unless the call inherits its age (age.go), and never
 	// changes.
-	lead uint64
+	rankOffset uint64
 
 	// queue and lane are both nil, or lane belongs to queue and lane.calls[index] is this call.
 	queue *Queue
@@ -114,7 +114,7 @@ func compare(a, b *Call) int {
 	return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Position, b.Position))
 }
 
-func (c *Call) rank() uint64 { return c.Position - c.lead }
+func (c *Call) rank() uint64 { return c.Position - c.rankOffset }
 
 // State returns why the call is waiting, or NotWaiting.
 func (c *Call) State() State {

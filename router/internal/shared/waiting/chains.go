@@ -70,7 +70,7 @@ func (m *Machine) unchain(c *Call) {
 	if at < len(calls) && calls[at].State() == Behind {
 		q := calls[at].queue
 		q.put(calls[at], &q.unrouted, ForCallee)
-		q.touch()
+		q.markDirty()
 	}
 }
 

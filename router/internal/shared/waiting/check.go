@@ -30,7 +30,7 @@ func (m *Machine) Check() error {
 		if q.dirty {
 			dirty++
 		}
-		if err := errors.Join(q.checkSchedule(), q.checkLanes(waiting), q.checkTickets(), q.checkPolicy()); err != nil {
+		if err := errors.Join(q.checkSchedule(), q.checkLanes(waiting), q.checkBlocked(), q.checkPolicy()); err != nil {
 			return fmt.Errorf("queue %s: %w", q.Key.URI, err)
 		}
 	}
@@ -49,7 +49,7 @@ func (q *Queue) checkSchedule() error {
 		return nil
 	case q.deadline.IsZero():
 		return errors.New("it has no deadline")
-	case q.empty() && len(q.tickets) == 0 && q.recall == nil && !q.hasAccounts():
+	case q.empty() && len(q.blocked) == 0 && q.recall == nil && !q.hasAccounts():
 		return errors.New("it has ended and is still open")
 	case len(q.due) > 0 && q.recall == nil:
 		return errors.New("a ticket is due and no step is scheduled")
@@ -75,7 +75,7 @@ func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 	check(&q.unsorted, ForCallee)
 	check(&q.behind, Behind)
 	check(&q.shared, ForRoom)
-	for _, t := range q.tickets {
+	for _, t := range q.blocked {
 		check(&t.lanes, ForRoom)
 	}
 	if broken != nil {
@@ -87,7 +87,7 @@ func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 	if len(q.unsorted) > 0 && !q.rerouted {
 		return errors.New("it has unsorted calls and may spend credits")
 	}
-	if q.payer != nil && q.payer.queue != q {
+	if q.chargedCall != nil && q.chargedCall.queue != q {
 		return errors.New("its payer has left")
 	}
 	return nil
@@ -120,12 +120,12 @@ func (q *Queue) checkLane(l *lane, waiting map[*Caller]int32) error {
 	return nil
 }
 
-func (q *Queue) checkTickets() error {
-	if len(q.tickets) != len(q.byStamp) {
-		return fmt.Errorf("it has %d tickets and %d stamps", len(q.tickets), len(q.byStamp))
+func (q *Queue) checkBlocked() error {
+	if len(q.blocked) != len(q.byStamp) {
+		return fmt.Errorf("it has %d tickets and %d stamps", len(q.blocked), len(q.byStamp))
 	}
 	limited := 0
-	for i, t := range q.tickets {
+	for i, t := range q.blocked {
 		if t.reason == Limit {
 			limited++
 		}
@@ -144,7 +144,7 @@ func (q *Queue) checkTickets() error {
 	if limited != q.limited {
 		return fmt.Errorf("it has %d tickets with reason Limit and counts %d", limited, q.limited)
 	}
-	if q.invalid || q.hashReach(q.procedure, q.callees) != q.reach {
+	if q.invalid || q.hashAvailability(q.procedure, q.callees) != q.availability {
 		return nil // the next step updates the blocked callees
 	}
 	for _, l := range q.shared {
@@ -166,10 +166,10 @@ func (q *Queue) checkPolicy() error {
 	}
 	var limits limitCounts
 	lanes := slices.Concat(q.unrouted, q.unsorted, q.behind, q.shared)
-	for _, t := range q.tickets {
+	for _, t := range q.blocked {
 		limits.count(t, 1)
 		lanes = append(lanes, t.lanes...)
-		if slices.ContainsFunc(t.lanes, func(l *lane) bool { return l.ticket != t }) {
+		if slices.ContainsFunc(t.lanes, func(l *lane) bool { return l.waitsFor != t }) {
 			return errors.New("a lane does not know its ticket")
 		}
 	}
@@ -195,7 +195,7 @@ func (q *Queue) checkPolicy() error {
 			return fmt.Errorf("a flow has %d calls and counts %d", members[f], f.calls)
 		}
 	}
-	for _, l := range q.policy.ledgers {
+	for _, l := range q.policy.usageTables {
 		if err := l.check(); err != nil {
 			return err
 		}
@@ -203,7 +203,7 @@ func (q *Queue) checkPolicy() error {
 	return nil
 }
 
-func (l *flowLedger) check() error {
+func (l *flowUsageTable) check() error {
 	if l.weight == 0 || l.weight+len(l.idle) != len(l.accounts) {
 		return fmt.Errorf("a ledger has %d accounts, and counts %d active and %d idle ones", len(l.accounts), l.weight, len(l.idle))
 	}

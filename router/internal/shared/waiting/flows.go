@@ -27,7 +27,7 @@ type flowSet struct {
 	// turns is the highest laneFlow.turn assigned so far.
 	turns uint64
 	// usageTables records how long each flow's calls have occupied the callees. It is empty without queue.share: Time.
-	ledgers map[ledgerKey]*flowLedger
+	usageTables map[usageKey]*flowUsageTable
 }
 
 // rotation is the round-robin order of the flows that have calls in one lane.
@@ -37,13 +37,13 @@ type rotation struct {
 	byFlow map[*flow]*laneFlow
 	// usage is nil without queue.share: Time. Otherwise byTime contains the same values as order, with the least-served flow
 	// first.
-	ledger *flowLedger
+	usage  *flowUsageTable
 	byTime indexedHeap[*laneFlow]
 }
 
 // front returns the flow that is served next in the lane.
 func (r *rotation) front() *laneFlow {
-	if r.ledger != nil {
+	if r.usage != nil {
 		return r.byTime[0]
 	}
 	return r.order.Front().Value.(*laneFlow)
@@ -110,7 +110,7 @@ func (s *flowSet) join(m *flowMember, key contract.Flow) {
 		return
 	}
 	if l.rotation == nil {
-		l.rotation = &rotation{byFlow: map[*flow]*laneFlow{}, ledger: m.call.queue.ledgerFor(m.call)}
+		l.rotation = &rotation{byFlow: map[*flow]*laneFlow{}, usage: m.call.queue.usageTableFor(m.call)}
 	}
 	m.part = l.rotation.byFlow[f]
 	if m.part == nil {
@@ -118,8 +118,8 @@ func (s *flowSet) join(m *flowMember, key contract.Flow) {
 		m.part = &laneFlow{flow: f, turn: s.turns, rotation: l.rotation}
 		m.part.element = l.rotation.order.PushBack(m.part)
 		l.rotation.byFlow[f] = m.part
-		if l.rotation.ledger != nil {
-			l.rotation.ledger.add(m.part)
+		if l.rotation.usage != nil {
+			l.rotation.usage.add(m.part)
 		}
 	}
 	m.part.members.add(m)
@@ -150,15 +150,15 @@ func (r *rotation) remove(m *flowMember) {
 	if len(m.part.members) == 0 {
 		r.order.Remove(m.part.element)
 		delete(r.byFlow, m.flow)
-		if r.ledger != nil {
-			r.ledger.remove(m.part)
+		if r.usage != nil {
+			r.usage.remove(m.part)
 		}
 	}
 	m.part = nil
 }
 
 // nextTurn returns the call that queue.fairness sends next to the callee t, and how many flows wait for that callee.
-func (q *Queue) nextTurn(t *ticket) (c *Call, flows int) {
+func (q *Queue) nextTurn(t *blockedCallee) (c *Call, flows int) {
 	var due *laneFlow
 	for l := range q.lanesFor(t) {
 		flows += l.rotation.order.Len()
@@ -181,7 +181,7 @@ func (q *Queue) nextTurn(t *ticket) (c *Call, flows int) {
 }
 
 // endTurn moves the flow of c, which was just sent to the callee t, behind the other flows that wait for that callee.
-func (q *Queue) endTurn(c *Call, t *ticket) {
+func (q *Queue) endTurn(c *Call, t *blockedCallee) {
 	if !q.isFair() {
 		return
 	}

@@ -13,11 +13,11 @@ import (
 
 // maxPrunedAccounts is the maximum number of idle accounts that one update removes. That keeps up, because an update makes
 // at most one account idle.
-const forgetAtOnce = 2
+const maxPrunedAccounts = 2
 
 // usageKey identifies the callees that some flows compete for. Each set of callees has its own usage table, because time
 // spent at other callees must not affect the shares.
-type ledgerKey struct {
+type usageKey struct {
 	group int
 	// stamp identifies the one callee to which the selection keys of the calls lead. It is 0 if any callee may take them.
 	stamp uint64
@@ -25,9 +25,9 @@ type ledgerKey struct {
 
 // flowUsageTable records how long each flow has occupied one set of callees. It exists while any of the flows has waiting or
 // running calls.
-type flowLedger struct {
-	ledger
-	key      ledgerKey
+type flowUsageTable struct {
+	usageTable
+	key      usageKey
 	queue    *Queue
 	accounts map[contract.Flow]*flowAccount
 	// idle holds exactly the accounts without waiting or running calls, with the lowest used time first.
@@ -36,8 +36,8 @@ type flowLedger struct {
 
 type flowAccount struct {
 	account
-	flow   contract.Flow
-	ledger *flowLedger
+	flow  contract.Flow
+	table *flowUsageTable
 	// parts holds the flow's laneFlow in each lane that uses this usage table.
 	parts []*laneFlow
 	// index is the position in flowUsageTable.idle.
@@ -51,41 +51,41 @@ func (p *laneFlow) position() *int { return &p.index }
 
 // before reports whether p is served before other, which may be in another lane.
 func (p *laneFlow) before(other *laneFlow) bool {
-	if p.account == nil || other.account == nil || p.account.ledger != other.account.ledger {
+	if p.account == nil || other.account == nil || p.account.table != other.account.table {
 		return p.turn < other.turn
 	}
 	return cmp.Or(p.account.compare(&other.account.account), cmp.Compare(p.turn, other.turn)) < 0
 }
 
 // hasAccounts reports whether any flow has waiting or running calls under queue.share: Time. The queue stays open meanwhile.
-func (q *Queue) hasAccounts() bool { return q.policy != nil && len(q.policy.ledgers) > 0 }
+func (q *Queue) hasAccounts() bool { return q.policy != nil && len(q.policy.usageTables) > 0 }
 
 // usageTableFor returns the usage table for the lane of c, creating it if necessary, or nil without queue.share: Time. The
 // caller must add an account to the table.
-func (q *Queue) ledgerFor(c *Call) *flowLedger {
+func (q *Queue) usageTableFor(c *Call) *flowUsageTable {
 	if !q.policy.SharesTime {
 		return nil
 	}
-	key := ledgerKey{group: c.lane.class.Group}
+	key := usageKey{group: c.lane.class.Group}
 	if c.lane.set != &q.shared && c.Request.Keyed(q.callees) {
 		if callee := c.Request.SoleCallee(q.callees); callee != nil {
 			key.stamp = callee.Stamp
 		}
 	}
-	if q.policy.ledgers == nil {
-		q.policy.ledgers = map[ledgerKey]*flowLedger{}
+	if q.policy.usageTables == nil {
+		q.policy.usageTables = map[usageKey]*flowUsageTable{}
 	}
-	if q.policy.ledgers[key] == nil {
-		q.policy.ledgers[key] = &flowLedger{key: key, queue: q, accounts: map[contract.Flow]*flowAccount{}}
+	if q.policy.usageTables[key] == nil {
+		q.policy.usageTables[key] = &flowUsageTable{key: key, queue: q, accounts: map[contract.Flow]*flowAccount{}}
 	}
-	return q.policy.ledgers[key]
+	return q.policy.usageTables[key]
 }
 
 // add links a new laneFlow to the account of its flow, and creates the account if necessary.
-func (l *flowLedger) add(part *laneFlow) {
+func (l *flowUsageTable) add(part *laneFlow) {
 	a := l.accounts[part.flow.key]
 	if a == nil {
-		a = &flowAccount{flow: part.flow.key, ledger: l}
+		a = &flowAccount{flow: part.flow.key, table: l}
 		l.accounts[a.flow] = a
 	} else if !a.active() {
 		l.idle.remove(a)
@@ -93,22 +93,22 @@ func (l *flowLedger) add(part *laneFlow) {
 	part.account = a
 	a.parts = append(a.parts, part)
 	part.rotation.byTime.add(part)
-	a.hold(0)
+	a.adjust(0)
 }
 
 // remove undoes add.
-func (l *flowLedger) remove(part *laneFlow) {
+func (l *flowUsageTable) remove(part *laneFlow) {
 	a := part.account
 	part.rotation.byTime.remove(part)
 	a.parts = slices.DeleteFunc(a.parts, func(other *laneFlow) bool { return other == part })
-	a.hold(0)
+	a.adjust(0)
 }
 
 // adjust updates the account after a change. places is 1 if one of the flow's calls was sent, -1 if one has ended, and 0 if
 // only a.parts has changed.
-func (a *flowAccount) hold(places int) {
-	l := a.ledger
-	l.update(&a.account, stake{places: a.places + places, weight: 1, waits: len(a.parts) > 0}, l.queue.m.now)
+func (a *flowAccount) adjust(places int) {
+	l := a.table
+	l.update(&a.account, currentUsage{places: a.places + places, weight: 1, waits: len(a.parts) > 0}, l.queue.m.now)
 	if places > 0 {
 		l.serve(&a.account)
 	}
@@ -118,17 +118,17 @@ func (a *flowAccount) hold(places int) {
 	if !a.active() {
 		l.idle.add(a)
 	}
-	l.forgetSettled()
+	l.prune()
 }
 
 // prune removes idle accounts that have not used more than their share. It removes the whole table if no flow is active.
-func (l *flowLedger) forgetSettled() {
+func (l *flowUsageTable) prune() {
 	if l.weight == 0 {
-		delete(l.queue.policy.ledgers, l.key)
-		l.queue.touch()
+		delete(l.queue.policy.usageTables, l.key)
+		l.queue.markDirty()
 		return
 	}
-	for range forgetAtOnce {
+	for range maxPrunedAccounts {
 		if len(l.idle) == 0 || !l.isSettled(&l.idle[0].account) {
 			return
 		}
@@ -146,7 +146,7 @@ type Place struct {
 
 // takePlace begins to charge an account for a call that was sent.
 func (a *flowAccount) takePlace(c *Call) {
-	a.hold(1)
+	a.adjust(1)
 	c.policy.place = &Place{account: a}
 	c.Request.ReleaseAtEnd(c.policy.place)
 }
@@ -155,7 +155,7 @@ func (a *flowAccount) takePlace(c *Call) {
 // may be nil.
 func (p *Place) Release() {
 	if p != nil && p.account != nil {
-		p.account.hold(-1)
+		p.account.adjust(-1)
 		p.account = nil
 	}
 }

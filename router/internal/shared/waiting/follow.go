@@ -12,14 +12,14 @@ import (
 
 // followsActive reports whether the lanes that wait for t can move to a new active callee, or change their reason for
 // waiting, without routing each call again.
-func (q *Queue) followsActive(t *ticket) bool {
+func (q *Queue) followsActive(t *blockedCallee) bool {
 	return !q.callees.Open() && !q.callees.AllDrained() && (t.reason == Limit || t.reason == Paused && t.backlog)
 }
 
 // followsNewerList reports whether followsActive holds for t, and the callee is missing from a callee list that the queue
 // has not adopted yet. The next refresh then moves the lanes and removes t. The arbiter's answer Gone must not be applied
 // before that, since it would route each call separately.
-func (q *Queue) followsNewerList(t *ticket) bool {
+func (q *Queue) followsNewerList(t *blockedCallee) bool {
 	return q.followsActive(t) && q.procedure.Callees().FindAt(t.callee.Member, t.callee.Stamp) == nil
 }
 
@@ -35,17 +35,17 @@ func (q *Queue) followActive() {
 	if q.callees.Open() {
 		return
 	}
-	for _, t := range slices.Clone(q.tickets) {
+	for _, t := range slices.Clone(q.blocked) {
 		if !q.followsActive(t) {
 			continue
 		}
-		var began *ticket
+		var previous *blockedCallee
 		for _, l := range slices.Clone(t.lanes) {
-			to := q.follow(l, t, began)
+			to := q.follow(l, t, previous)
 			if to == nil {
 				q.reroute(l)
 			} else {
-				began = to
+				previous = to
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func (q *Queue) followActive() {
 
 // follow moves l from the blocked callee from to the callee that now gets its calls, and returns the destination. It returns
 // nil if the calls have to be routed separately instead. previous is the destination of the previous lane, or nil.
-func (q *Queue) follow(l *lane, from, began *ticket) *ticket {
+func (q *Queue) follow(l *lane, from, previous *blockedCallee) *blockedCallee {
 	callee := l.first().Request.SoleCallee(q.callees)
 	if callee == nil {
 		return nil
@@ -69,10 +69,10 @@ func (q *Queue) follow(l *lane, from, began *ticket) *ticket {
 	// Do not merge with lanes that already wait for the destination. They may have the same class, and a set allows one lane
 	// per class. Their calls may also be in chains because of to.reason, which would be overwritten. Neither problem arises
 	// with lanes that came from the same callee.
-	if to != nil && to != from && to != began && (to.reason == Gone || len(to.lanes) > 0) {
+	if to != nil && to != from && to != previous && (to.reason == Gone || len(to.lanes) > 0) {
 		return nil
 	}
-	to = q.takeTicket(callee, why)
+	to = q.block(callee, why)
 	if to != from {
 		l.moveTo(&to.lanes)
 		q.assignLane(l, to)

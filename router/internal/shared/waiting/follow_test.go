@@ -38,7 +38,7 @@ func TestAllLanesFollowTheActiveCallee(t *testing.T) {
 	q := &Queue{m: New(unpausedRouter{}, nil, nil)}
 	q.callees = list
 	q.m.SetTime(start)
-	from := q.takeTicket(former, Limit)
+	from := q.block(former, Limit)
 	for number, class := range []Class{{Lost: true}, {}, {}} {
 		request := &classedRequest{class: class, active: next}
 		q.put(&Call{Request: request, Position: uint64(number), Size: 1}, &from.lanes, ForRoom)

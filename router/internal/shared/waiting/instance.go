@@ -9,13 +9,13 @@ import "slices"
 // The zero value has no procedures. It is not safe for concurrent use.
 type InstanceArbiter[P comparable] struct {
 	// order lists the procedures with waiting calls, starting with the next to be served. No entry has the zero Demand.
-	line []contender[P]
+	order []contender[P]
 	// room is instanceConcurrency minus the session's open calls, as of the last SetRoom.
 	room int
 	// changed is true if a procedure's share of the free places may have grown since the last call of Due.
 	changed bool
 	// usage records how long each procedure's calls have occupied the session. It is nil without queue.share: Time.
-	ledger *procedureLedger
+	usage *procedureUsageTable
 }
 
 type contender[P comparable] struct {
@@ -48,7 +48,7 @@ func (a *Arbiter[R]) Demand(room int) Demand {
 }
 
 func (a *InstanceArbiter[P]) find(p P) int {
-	return slices.IndexFunc(a.line, func(c contender[P]) bool { return c.procedure == p })
+	return slices.IndexFunc(a.order, func(c contender[P]) bool { return c.procedure == p })
 }
 
 // SetRoom sets how many more calls the session's instanceConcurrency allows.
@@ -62,13 +62,13 @@ func (a *InstanceArbiter[P]) Update(p P, d Demand) {
 	at := a.find(p)
 	switch {
 	case at < 0 && d.Waits:
-		a.line = append(a.line, contender[P]{procedure: p, Demand: d})
-	case at < 0 || a.line[at].Demand == d:
+		a.order = append(a.order, contender[P]{procedure: p, Demand: d})
+	case at < 0 || a.order[at].Demand == d:
 		return
 	case d.Waits:
-		a.line[at].Demand = d
+		a.order[at].Demand = d
 	default:
-		a.line = slices.Delete(a.line, at, at+1)
+		a.order = slices.Delete(a.order, at, at+1)
 	}
 	a.changed = true
 }
@@ -77,11 +77,11 @@ func (a *InstanceArbiter[P]) Update(p P, d Demand) {
 func (a *InstanceArbiter[P]) Served(p P) {
 	at := a.find(p)
 	if at >= 0 {
-		served := a.line[at]
+		served := a.order[at]
 		if served.account != nil {
-			a.ledger.serve(served.account)
+			a.usage.serve(served.account)
 		}
-		a.line = append(slices.Delete(a.line, at, at+1), served)
+		a.order = append(slices.Delete(a.order, at, at+1), served)
 		a.changed = true
 	}
 }
@@ -89,7 +89,7 @@ func (a *InstanceArbiter[P]) Served(p P) {
 // free returns how many more calls the session accepts, beyond those that credits have reserved.
 func (a *InstanceArbiter[P]) free() int {
 	free := a.room
-	for _, c := range a.line {
+	for _, c := range a.order {
 		free -= c.Held
 	}
 	return free
@@ -99,23 +99,23 @@ func (a *InstanceArbiter[P]) free() int {
 // is false for p, as for a call that has not waited, p ranks behind all procedures for which it is true.
 func (a *InstanceArbiter[P]) Room(p P) int {
 	held := 0
-	rivals := 0
+	competitors := 0
 	ahead := 0
 	passed := false
-	for _, c := range a.line {
+	for _, c := range a.order {
 		switch {
 		case c.procedure == p:
 			held = c.Held
 			passed = c.Wants
 		case c.Wants:
-			rivals++
+			competitors++
 			if !passed {
 				ahead++
 			}
 		}
 	}
 	// The free places are distributed round-robin among the waiting procedures.
-	return held + max(0, a.free()-ahead+rivals)/(rivals+1)
+	return held + max(0, a.free()-ahead+competitors)/(competitors+1)
 }
 
 // Due returns the waiting procedures that may now deliver a further call. It returns nil if nothing has changed since its
@@ -126,7 +126,7 @@ func (a *InstanceArbiter[P]) Due() (due []P) {
 	}
 	a.changed = false
 	free := a.free()
-	for _, c := range a.line {
+	for _, c := range a.order {
 		if c.Wants && len(due) < free {
 			due = append(due, c.procedure)
 		}

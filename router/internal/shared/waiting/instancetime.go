@@ -13,41 +13,41 @@ import (
 
 // procedureUsageTable records how long each procedure has occupied a session. Accounts are keyed by procedure ID, because
 // excess usage must be remembered after the procedure's Arbiter is gone.
-type procedureLedger struct {
-	ledger
+type procedureUsageTable struct {
+	usageTable
 	accounts map[wamp.ID]*account
 }
 
 // CountCalls turns off sharing by time, so that the procedures get equal numbers of calls. That is the default.
 func (a *InstanceArbiter[P]) CountCalls() {
-	a.ledger = nil
-	for i := range a.line {
-		a.line[i].account = nil
+	a.usage = nil
+	for i := range a.order {
+		a.order[i].account = nil
 	}
 }
 
 // ShareTime charges p for its usage until now, and sorts the waiting procedures by usage. id is the ID of p, and open is the
 // number of its open calls at the session. It must be called after each Update, and after the end of each call.
 func (a *InstanceArbiter[P]) ShareTime(p P, id wamp.ID, open int, now time.Time) {
-	if a.ledger == nil {
-		a.ledger = &procedureLedger{accounts: map[wamp.ID]*account{}}
+	if a.usage == nil {
+		a.usage = &procedureUsageTable{accounts: map[wamp.ID]*account{}}
 	}
-	l := a.ledger
+	l := a.usage
 	own := l.accounts[id]
 	if own == nil {
 		maps.DeleteFunc(l.accounts, func(_ wamp.ID, other *account) bool { return l.isSettled(other) })
 		own = &account{}
 		l.accounts[id] = own
 	}
-	next := stake{places: open, weight: 1}
+	next := currentUsage{places: open, weight: 1}
 	if at := a.find(p); at >= 0 {
-		a.line[at].account = own
-		next.places += a.line[at].Held
+		a.order[at].account = own
+		next.places += a.order[at].Held
 		next.waits = true
 	}
 	l.update(own, next, now)
-	if !slices.IsSortedFunc(a.line, contender[P].compareTime) {
-		slices.SortStableFunc(a.line, contender[P].compareTime)
+	if !slices.IsSortedFunc(a.order, contender[P].compareTime) {
+		slices.SortStableFunc(a.order, contender[P].compareTime)
 		a.changed = true
 	}
 }

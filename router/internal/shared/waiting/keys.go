@@ -29,7 +29,7 @@ func (q *Queue) noteHealthyMembers() {
 
 // newCandidates returns the callees in list that may take over keys from healthy callees, because they are new, were
 // unhealthy or have a new identity. It must be called before the queue adopts list.
-func (q *Queue) challengers(list *registry.CalleeList) []*registry.Entry {
+func (q *Queue) newCandidates(list *registry.CalleeList) []*registry.Entry {
 	var found []*registry.Entry
 	for i := range list.Entries {
 		e := &list.Entries[i]
@@ -42,32 +42,32 @@ func (q *Queue) challengers(list *registry.CalleeList) []*registry.Entry {
 }
 
 // keepsKeys reports whether the calls that wait for t can stay there, unless their keys prefer one of candidates.
-func (q *Queue) keepsKeys(t *ticket, challengers []*registry.Entry) bool {
-	return q.boundUntil.IsZero() && t.reason != Paused && q.healthy(t.callee) && !slices.Contains(challengers, t.callee)
+func (q *Queue) keepsKeys(t *blockedCallee, candidates []*registry.Entry) bool {
+	return q.boundUntil.IsZero() && t.reason != Paused && q.healthy(t.callee) && !slices.Contains(candidates, t.callee)
 }
 
 // revalidateKeys reroutes the calls whose callee may have changed, for a procedure that selects callees by key.
-func (q *Queue) revalidateKeys(challengers []*registry.Entry) {
+func (q *Queue) revalidateKeys(candidates []*registry.Entry) {
 	q.rerouteSet(&q.behind)
-	for _, t := range q.tickets {
+	for _, t := range q.blocked {
 		switch {
 		case len(t.lanes) == 0:
-		case !q.keepsKeys(t, challengers):
+		case !q.keepsKeys(t, candidates):
 			q.rerouteSet(&t.lanes)
-		case len(challengers) > 0:
-			q.rerouteChallenged(t, challengers)
+		case len(candidates) > 0:
+			q.rerouteMovedKeys(t, candidates)
 		}
 	}
 	q.revalidateShared()
 }
 
 // rerouteMovedKeys moves a call that waits for t to ForCallee if its key prefers one of candidates.
-func (q *Queue) rerouteChallenged(t *ticket, challengers []*registry.Entry) {
-	challenged := func(c *Call) bool {
-		return slices.ContainsFunc(challengers, func(e *registry.Entry) bool { return c.Request.KeyPrefers(e, t.callee) })
+func (q *Queue) rerouteMovedKeys(t *blockedCallee, candidates []*registry.Entry) {
+	moves := func(c *Call) bool {
+		return slices.ContainsFunc(candidates, func(e *registry.Entry) bool { return c.Request.KeyPrefers(e, t.callee) })
 	}
 	for _, l := range slices.Clone(t.lanes) {
-		part := l.split(challenged)
+		part := l.split(moves)
 		if part != nil {
 			q.reroute(part)
 		}

@@ -94,7 +94,7 @@ func TestHoldEndsWithTheRegistrationThatIsReportedLate(t *testing.T) {
 
 	q.m.SetTime(start.Add(3 * time.Second))
 	q.m.CalleesChanged(q.Key, start.Add(time.Second))
-	q.noteServed()
+	q.updateReachable()
 	q.take(call)
 	if used := call.HoldUsed(); used != time.Second {
 		t.Errorf("the call has used %v of its hold, want the second until the registration", used)

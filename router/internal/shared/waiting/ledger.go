@@ -21,9 +21,9 @@ import (
 
 // usageTable is the state that competing accounts share under queue.share: Time. startLevel and floor are lower bounds for
 // account.used, and never decrease.
-type ledger struct {
+type usageTable struct {
 	// startLevel is the minimum to which account.used is raised when an account begins to wait.
-	entry float64
+	startLevel float64
 	// floor is the minimum to which account.used is raised when an account is served. It trails each served account by one
 	// call. So a waiting competitor that cannot use its share, for example at its own concurrency limit, cannot save up
 	// time.
@@ -33,7 +33,7 @@ type ledger struct {
 }
 
 // currentUsage says how many places in a concurrency limit a flow, router or procedure holds, and whether it waits for more.
-type stake struct {
+type currentUsage struct {
 	places int
 	// weight is the competitor's relative share of the callees' time. It is at least 1 while the competitor waits or holds
 	// places.
@@ -41,17 +41,17 @@ type stake struct {
 	waits  bool
 }
 
-func (s stake) active() bool { return s.waits || s.places > 0 }
+func (s currentUsage) active() bool { return s.waits || s.places > 0 }
 
 // account records how long one flow, router or procedure has occupied places in a concurrency limit.
 type account struct {
-	stake
+	currentUsage
 	// used is the number of seconds for which the account has held places until the time at, divided by its weight. It can
 	// also be raised to usageTable.startLevel or usageTable.floor.
 	used float64
 	at   time.Time
 	// usedWhenServed is the value of used when the account was last served.
-	began float64
+	usedWhenServed float64
 	// served is how many times the account has been granted places.
 	served int
 }
@@ -79,34 +79,34 @@ func (a *account) compare(other *account) int {
 }
 
 // update charges a for the time until now, and then sets its current usage to next.
-func (l *ledger) update(a *account, next stake, now time.Time) {
+func (l *usageTable) update(a *account, next currentUsage, now time.Time) {
 	used := a.usedAt(now)
 	if a.served == 1 && used > a.used {
 		// Otherwise competitors that make one call each would all begin at the same level, and overtake the others forever.
-		l.entry += (used - a.used) * float64(a.weight) / float64(l.weight)
+		l.startLevel += (used - a.used) * float64(a.weight) / float64(l.weight)
 	}
 	a.used = used
 	a.at = now
 	if next.waits && !a.waits {
-		a.used = max(a.used, l.entry)
+		a.used = max(a.used, l.startLevel)
 	}
 	if a.active() {
 		l.weight -= a.weight
 	}
-	a.stake = next
+	a.currentUsage = next
 	if a.active() {
 		l.weight += a.weight
 	}
 }
 
 // serve records that a has been granted a place. update must have been called for a just before.
-func (l *ledger) serve(a *account) {
+func (l *usageTable) serve(a *account) {
 	a.used = max(a.used, l.floor)
-	l.floor = max(l.floor, a.began)
-	l.entry = max(l.entry, a.used)
-	a.began = a.used
+	l.floor = max(l.floor, a.usedWhenServed)
+	l.startLevel = max(l.startLevel, a.used)
+	a.usedWhenServed = a.used
 	a.served++
 }
 
 // isSettled reports whether a can be deleted: it is idle, and a new account would begin with the same used time.
-func (l *ledger) isSettled(a *account) bool { return !a.active() && a.used <= l.entry }
+func (l *usageTable) isSettled(a *account) bool { return !a.active() && a.used <= l.startLevel }

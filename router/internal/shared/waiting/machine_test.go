@@ -195,7 +195,7 @@ func TestAccountsOfPastFlowsAreForgotten(t *testing.T) {
 		}
 		p.events = nil
 	}
-	if got := len(p.m.Find(p.key).policy.ledgers[ledgerKey{}].accounts); got > 3*waiting {
+	if got := len(p.m.Find(p.key).policy.usageTables[usageKey{}].accounts); got > 3*waiting {
 		t.Errorf("%d flows wait, and there are %d accounts", waiting, got)
 	}
 }

@@ -16,7 +16,7 @@ type queueIndex = btree.BTreeG[*Queue]
 func newQueueIndex() *queueIndex {
 	const degree = 8
 	return btree.NewG(degree, func(a, b *Queue) bool {
-		return cmp.Or(cmp.Compare(fixedStart(a.Key), fixedStart(b.Key)), cmp.Compare(a.Key.URI, b.Key.URI)) < 0
+		return cmp.Or(cmp.Compare(literalPrefix(a.Key), literalPrefix(b.Key)), cmp.Compare(a.Key.URI, b.Key.URI)) < 0
 	})
 }
 
@@ -36,7 +36,7 @@ func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 		return
 	}
 	m.gathered = nil
-	m.touchUnserved(key)
+	m.markUnservedDirty(key)
 	if key.Match == registry.Prefix { // a prefix has priority over shorter prefixes and all wildcards
 		shorter := key
 		for length := range len(key.URI) {
@@ -56,10 +56,10 @@ func (m *Machine) invalidateWildcards(key registry.ProcedureKey) {
 	if m.wildcards.Len() == 0 {
 		return
 	}
-	start := fixedStart(key)
+	start := literalPrefix(key)
 	for length := range len(start) + 1 {
 		ascendFrom(m.wildcards, start[:length], func(q *Queue) bool {
-			other := fixedStart(q.Key)
+			other := literalPrefix(q.Key)
 			overlaps := other == start[:length] || length == len(start) && strings.HasPrefix(other, start)
 			if overlaps && q.Key != key {
 				q.invalidate()
@@ -70,7 +70,7 @@ func (m *Machine) invalidateWildcards(key registry.ProcedureKey) {
 }
 
 // literalPrefix returns the prefix that all URIs matching key have in common.
-func fixedStart(key registry.ProcedureKey) string {
+func literalPrefix(key registry.ProcedureKey) string {
 	switch {
 	case key.Match != registry.Wildcard:
 		return key.URI
@@ -83,11 +83,11 @@ func fixedStart(key registry.ProcedureKey) string {
 
 // markUnservedDirty schedules the queues of the URIs that have no callee and match the pattern key. It returns the paths on
 // which these queues wait for the answer to a recall.
-func (m *Machine) touchUnserved(key registry.ProcedureKey) (recalling []Path) {
-	start := fixedStart(key)
+func (m *Machine) markUnservedDirty(key registry.ProcedureKey) (recalling []Path) {
+	start := literalPrefix(key)
 	ascendFrom(m.unserved, start, func(q *Queue) bool {
 		if pattern.Matches(key.Match, key.URI, q.Key.URI) {
-			q.touch()
+			q.markDirty()
 			if q.recall != nil {
 				recalling = append(recalling, q.recall.pending...)
 			}

@@ -11,24 +11,24 @@ type retries struct {
 	retryAt time.Time
 	// stopped holds the caller and paused callee of each call that awaits a retry. Until retryAt, no other call between them
 	// bypasses the pause, since it could overtake the waiting call. It is empty if retryAt is zero.
-	stopped map[passage]bool
+	stopped map[pausedCallKey]bool
 }
 
 // pausedCallKey identifies the calls of one caller to one paused callee. callee is the stamp of the registration.
-type passage struct {
+type pausedCallKey struct {
 	caller *Caller
 	callee uint64
 }
 
 // passPause delivers c despite a pause if its caller is itself the paused callee, and reports whether it did. only is the
 // single callee that c waits for, or nil if any callee will do.
-func (q *Queue) passPause(c *Call, only *ticket) (sent bool) {
+func (q *Queue) passPause(c *Call, only *blockedCallee) (sent bool) {
 	for _, t := range q.paused {
 		if only != t && (only != nil || !q.mayTake(c, t)) {
 			continue
 		}
-		way := passage{c.Caller, t.callee.Stamp}
-		if q.stopped[way] {
+		key := pausedCallKey{c.Caller, t.callee.Stamp}
+		if q.stopped[key] {
 			continue
 		}
 		own, sent := c.Request.SendToOwnSession(t.callee)
@@ -37,7 +37,7 @@ func (q *Queue) passPause(c *Call, only *ticket) (sent bool) {
 			return true
 		}
 		if own {
-			q.retryLater(way)
+			q.retryLater(key)
 		}
 	}
 	return false
@@ -45,32 +45,32 @@ func (q *Queue) passPause(c *Call, only *ticket) (sent bool) {
 
 // passCallback sends c to the callee t, which is finishing its open calls, if one of those calls may have caused c. It
 // reports whether c was sent.
-func (q *Queue) passCallback(c *Call, t *ticket) (sent bool) {
+func (q *Queue) passCallback(c *Call, t *blockedCallee) (sent bool) {
 	if t == nil || !q.m.router.TakesCallbacks(q.callees, t.callee) {
 		return false
 	}
-	way := passage{c.Caller, t.callee.Stamp}
-	if q.stopped[way] {
+	key := pausedCallKey{c.Caller, t.callee.Stamp}
+	if q.stopped[key] {
 		return false
 	}
-	rested := q.m.now.Sub(c.Since) >= time.Duration(c.returns)*PollInterval // back off: a full callee returns the call
-	if rested && c.Request.Serving() && c.Request.Send(t.callee).Reason == 0 {
+	backoffOver := q.m.now.Sub(c.Since) >= time.Duration(c.returns)*PollInterval // back off: a full callee returns the call
+	if backoffOver && c.Request.Serving() && c.Request.Send(t.callee).Reason == 0 {
 		q.m.Remove(c)
 		return true
 	}
-	q.retryLater(way)
+	q.retryLater(key)
 	return false
 }
 
 // retryLater holds back the calls with key, and schedules the queue's calls to be routed again within PollInterval. Polling
 // is needed because no credit arrives for a paused callee.
-func (q *Queue) retryLater(way passage) {
+func (q *Queue) retryLater(key pausedCallKey) {
 	if q.retryAt.IsZero() {
-		q.stopped = map[passage]bool{}
+		q.stopped = map[pausedCallKey]bool{}
 		q.retryAt = q.m.now.Add(PollInterval)
 		q.wakeWithin(PollInterval)
 	}
-	q.stopped[way] = true
+	q.stopped[key] = true
 }
 
 // retryPaused routes all calls again once q.retryAt has been reached.

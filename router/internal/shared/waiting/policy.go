@@ -44,7 +44,7 @@ func (q *Queue) adoptPolicy(settings callsettings.Queue) {
 			return
 		}
 		q.policy = &policy{}
-		for _, t := range q.tickets {
+		for _, t := range q.blocked {
 			q.policy.count(t, 1)
 		}
 	}

@@ -107,7 +107,7 @@ func (w *worker) grant(now time.Time) Credit {
 	return grants[0].Credit
 }
 
-func (p *pool) Ask(_ wamp.ID, _ *registry.Member, stamp uint64, t Ticket) Credit {
+func (p *pool) Ask(_ wamp.ID, _ *registry.Member, stamp uint64, t CreditRequest) Credit {
 	w := p.workers[stamp-1]
 	if w.old {
 		t.Flows = 0

@@ -36,7 +36,7 @@ type Queue struct {
 	calls [states]int
 	// chargedCall is the call whose session is charged for the memory of the queue, or nil. Only queues without callees are
 	// charged for, since a client can open such a queue by calling any URI.
-	payer *Call
+	chargedCall *Call
 	// pass identifies the current pass over the unrouted calls, which can take several steps. It is 0
 	// between passes.
 	pass uint64
@@ -47,9 +47,9 @@ type Queue struct {
 	// policy is nil until the procedure has spec.queue.
 	policy *policy
 
-	routes
-	ticketSet
-	returns
+	routingState
+	blockedSet
+	refusalState
 	retries
 }
 
@@ -61,8 +61,8 @@ func (q *Queue) UsesHold() bool { return q.usesHold }
 
 func (q *Queue) empty() bool { return q.calls == [states]int{} }
 
-// touch schedules the queue for the next step.
-func (q *Queue) touch() {
+// markDirty schedules the queue for the next step.
+func (q *Queue) markDirty() {
 	if !q.dirty {
 		q.dirty = true
 		q.m.dirty = append(q.m.dirty, q)
@@ -97,11 +97,11 @@ func (q *Queue) advance() bool {
 		return false
 	}
 	if q.recall != nil {
-		q.touch()
+		q.markDirty()
 		return true
 	}
 	q.retryPaused()
-	if !q.useTickets() {
+	if !q.exchangeCredits() {
 		return false
 	}
 	if len(q.due) == 0 && !q.refuseOverdue(0) { // a call for which there is a credit is not refused
@@ -109,9 +109,9 @@ func (q *Queue) advance() bool {
 	}
 	switch {
 	case q.dirty:
-	case q.empty() && len(q.tickets) == 0 && !q.hasAccounts():
+	case q.empty() && len(q.blocked) == 0 && !q.hasAccounts():
 		q.m.close(q)
-	case len(q.tickets) > 0 || q.calls[Behind] > 0 || q.deadline.IsZero():
+	case len(q.blocked) > 0 || q.calls[Behind] > 0 || q.deadline.IsZero():
 		q.wakeWithin(PollInterval)
 	}
 	return true
@@ -128,13 +128,13 @@ func (q *Queue) gather() bool {
 		return false
 	}
 	m.gathered = q.procedure
-	recalling := m.touchUnserved(q.Key)
+	recalling := m.markUnservedDirty(q.Key)
 	if len(recalling) > 0 {
 		// The URIs' queues move their calls only when their recalls are answered. A new recall on the same paths is answered
 		// later, so it makes this queue wait long enough.
 		q.recallOn(recalling)
 	}
-	q.touch()
+	q.markDirty()
 	return true
 }
 
@@ -192,7 +192,7 @@ func (q *Queue) route(c *Call) {
 	if key != q.Key {
 		to := q.m.queue(key)
 		to.put(c, &to.unrouted, ForCallee)
-		to.touch()
+		to.markDirty()
 		return
 	}
 	if q.staysBehind(c, q.chainedCallee(c)) {
@@ -240,12 +240,12 @@ func (q *Queue) awaitCallee(c *Call, why Reason) {
 
 // awaitRoom moves c to a lane in ForRoom, and requests credits for the full or paused callees that could receive it.
 func (q *Queue) awaitRoom(c *Call, verdict Verdict) {
-	var t *ticket
+	var t *blockedCallee
 	set := &q.shared
 	if verdict.Callee != nil && (!flaw.Is(flaw.SharedLane) || !c.Request.Keyed(q.callees)) {
-		t = q.takeTicket(verdict.Callee, verdict.Reason)
+		t = q.block(verdict.Callee, verdict.Reason)
 		set = &t.lanes
-	} else if !q.Saturated(c) && !q.takeTickets(c, verdict.Reason) {
+	} else if !q.Saturated(c) && !q.blockEligible(c, verdict.Reason) {
 		q.awaitCallee(c, Unreachable)
 		return
 	}

@@ -29,11 +29,11 @@ type Refusal struct {
 }
 
 // refusalState is the state that a queue keeps after other routers have refused and returned its calls.
-type returns struct {
+type refusalState struct {
 	// recall is set while calls in flight may still be returned. No call is sent meanwhile.
 	recall *recall
 	// needsRecall is true if a callee has become blocked since recallFrom last recalled the calls in flight.
-	unrecalled bool
+	needsRecall bool
 	// notOwner is the router that last refused a call with NotOwner, or nil.
 	notOwner *registry.Member
 	// ownerPause is the end of the backoff after the procedure's owner has refused a call. No call is sent to the owner
@@ -84,7 +84,7 @@ func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, 
 	if r != nil && r.last == last {
 		r.pending = slices.DeleteFunc(r.pending, func(p Path) bool { return p.Through.Hash == through && p.To.Hash == to })
 	}
-	q.touch()
+	q.markDirty()
 }
 
 // noteRefusal blocks the callee, or backs off from the procedure's owner, so that further calls are not refused for the same
@@ -94,16 +94,16 @@ func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 	callee := q.callees.FindAt(refusal.From, refusal.Callee)
 	switch {
 	case why == Gone && callee != nil:
-		q.setReason(q.takeTicket(callee, why), why)
+		q.setReason(q.block(callee, why), why)
 	case why == Gone && c.returns == 1: // no backoff: the owner's callee list is probably current by now
 	case why == NotOwner:
 		q.notOwner = refusal.From
 	case why.LacksRoom() && callee != nil:
-		q.takeTicket(callee, why)
+		q.block(callee, why)
 		if c.returns > 1 && q.callees.Open() && !c.Request.Keyed(q.callees) {
-			q.takeTickets(c, why) // so that the payload is not sent to every callee and back
+			q.blockEligible(c, why) // so that the payload is not sent to every callee and back
 		}
-	case why.LacksRoom() && refusal.Callee == 0 && q.takeTickets(c, why): // the owner found no room
+	case why.LacksRoom() && refusal.Callee == 0 && q.blockEligible(c, why): // the owner found no room
 	default:
 		q.ownerPause = q.m.now.Add(ownerPauseAfter(c, why))
 	}
@@ -180,8 +180,8 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 // recallFrom starts a recall after the router from has returned a call. The queue then sends nothing until all its calls in
 // flight are delivered or returned.
 func (q *Queue) recallFrom(from *registry.Member) {
-	q.unrecalled = false
-	q.touch()
+	q.needsRecall = false
+	q.markDirty()
 	var paths []Path
 	if q.recall != nil {
 		paths = q.recall.pending
@@ -251,7 +251,7 @@ func (q *Queue) appendPaths(paths []Path, from *registry.Member) []Path {
 // call has blocked the callee, and has already started a recall. But a call with a key, or a call that needs a credit, can
 // block a callee too.
 func (q *Queue) recallThroughOwner(c *Call) {
-	if !q.unrecalled || !c.Request.DealtByOwner(q.callees) {
+	if !q.needsRecall || !c.Request.DealtByOwner(q.callees) {
 		return
 	}
 	// If this router is the owner, its round-robin calls use the same link as calls with a credit, and need no recall.

@@ -10,7 +10,7 @@ import (
 )
 
 // routingState holds the callees and settings by which a queue's calls were assigned to lanes.
-type routes struct {
+type routingState struct {
 	// procedure is nil if it has no callees. callees is never nil.
 	procedure *registry.Procedure
 	callees   *registry.CalleeList
@@ -20,14 +20,14 @@ type routes struct {
 	healthyMembers []*registry.Member
 	rules          rules
 	// availability is a hash of the routing inputs that can change without a new callee list, such as which routers are up.
-	reach uint64
+	availability uint64
 	// invalid is true if the next refresh must route all calls again.
 	invalid bool
 	// changedAt is the time of the first Machine.CalleesChanged since the last refresh, or zero. It forces a refresh,
 	// because a callee's registry.Standing can change without a new list, as in a WampService.
 	changedAt time.Time
 	// reachableSince is the time since which some callee has been reachable. It is zero if none is.
-	served time.Time
+	reachableSince time.Time
 	// gathered is the value of procedure when Queue.gather last ran.
 	gathered *registry.Procedure
 }
@@ -53,12 +53,12 @@ func (q *Queue) Procedure() *registry.Procedure { return q.procedure }
 func (q *Queue) Callees() *registry.CalleeList { return q.callees }
 
 // ReachesCallee reports whether the router of any callee can be reached.
-func (q *Queue) ReachesCallee() bool { return !q.served.IsZero() }
+func (q *Queue) ReachesCallee() bool { return !q.reachableSince.IsZero() }
 
 // invalidate schedules all calls to be routed again.
 func (q *Queue) invalidate() {
 	q.invalid = true
-	q.touch()
+	q.markDirty()
 }
 
 // refresh adopts the current callees, and routes those calls again whose lane may have become wrong.
@@ -80,44 +80,44 @@ func (q *Queue) refresh() {
 		q.boundUntil = time.Time{}
 		q.invalid = true
 	}
-	reach := q.hashReach(p, list)
-	if !q.invalid && q.changedAt.IsZero() && list == q.callees && reach == q.reach {
+	reach := q.hashAvailability(p, list)
+	if !q.invalid && q.changedAt.IsZero() && list == q.callees && reach == q.availability {
 		return
 	}
 	now := rules{p, list.Invoke, list.Selection, list.KeyWaits, list.Exclusive, m.table.InMinority.Load(), list.TrafficState(), settingsOf(list.Pool)}
 	all := q.invalid || now != q.rules
-	var challengers []*registry.Entry
+	var candidates []*registry.Entry
 	byKey := list.Selection == registry.ByKey
 	if byKey && !all {
-		challengers = q.challengers(list)
+		candidates = q.newCandidates(list)
 	}
 	q.procedure = p
 	q.callees = list
-	q.reach = reach
+	q.availability = reach
 	q.rules = now
 	q.adoptPolicy(now.queue)
 	q.invalid = false
 	q.pass = 0
 	q.setIndex(m.indexFor(q))
-	q.noteServed()
+	q.updateReachable()
 	q.changedAt = time.Time{}
 	q.noteHealthyMembers()
 	if !all {
 		q.followActive()
 	}
-	q.refreshTickets()
+	q.refreshBlocked()
 	switch {
 	case all:
 		q.rerouteAll()
 	case byKey:
-		q.revalidateKeys(challengers)
+		q.revalidateKeys(candidates)
 	default:
 		q.revalidate()
 	}
 	q.refreshChains()
 }
 
-func (q *Queue) hashReach(p *registry.Procedure, list *registry.CalleeList) uint64 {
+func (q *Queue) hashAvailability(p *registry.Procedure, list *registry.CalleeList) uint64 {
 	const prime = 1099511628211 // of FNV
 	var hash uint64
 	add := func(fact bool) {
@@ -145,7 +145,7 @@ func (q *Queue) hashReach(p *registry.Procedure, list *registry.CalleeList) uint
 // callee will do stays where it is, and so does one whose only callee is still the same.
 func (q *Queue) revalidate() {
 	q.rerouteSet(&q.behind)
-	for _, t := range q.tickets {
+	for _, t := range q.blocked {
 		for _, l := range slices.Clone(t.lanes) {
 			if !q.stillWaitsFor(l, t) {
 				q.reroute(l)
@@ -166,7 +166,7 @@ func (q *Queue) revalidateShared() {
 
 // stillWaitsFor reports whether t is still the only callee that may receive the calls of l. It returns false for random and
 // roundrobin. There each call's key or Call.boundTo selects the callee, so checking the lane's first call is not enough.
-func (q *Queue) stillWaitsFor(l *lane, t *ticket) bool {
+func (q *Queue) stillWaitsFor(l *lane, t *blockedCallee) bool {
 	if q.callees.Open() || l.first().Request.SoleCallee(q.callees) != t.callee {
 		return false
 	}
@@ -182,30 +182,30 @@ func (q *Queue) stillShared(l *lane) bool {
 	if len(q.callees.Entries) == 1 && q.Blocked(q.callees.Entries[0].Stamp) != Limit {
 		return false // with a single callee, the call may have to join a chain
 	}
-	return q.cover(c, l.class, Limit)
+	return q.blockEligibleForClass(c, l.class, Limit)
 }
 
 // updateReachable records whether any callee is reachable. When the last callee is gone, it deducts the time that calls have
 // waited for the procedure's owner meanwhile, so that this time does not use up their hold.
-func (q *Queue) noteServed() {
+func (q *Queue) updateReachable() {
 	served := slices.ContainsFunc(q.members, func(m *registry.Member) bool { return m.Up.Load() })
 	switch {
-	case served && q.served.IsZero():
-		q.served = cmp.Or(q.changedAt, q.m.now)
-	case !served && !q.served.IsZero():
+	case served && q.reachableSince.IsZero():
+		q.reachableSince = cmp.Or(q.changedAt, q.m.now)
+	case !served && !q.reachableSince.IsZero():
 		for _, l := range slices.Concat(q.unrouted, q.unsorted) {
 			for _, c := range l.calls {
-				c.absent -= q.servedFor(c)
+				c.absent -= q.reachableFor(c)
 			}
 		}
-		q.served = time.Time{}
+		q.reachableSince = time.Time{}
 	}
 }
 
-// servedFor returns for how long a call has been in its lane while a callee could be reached.
-func (q *Queue) servedFor(c *Call) time.Duration {
-	if q.served.IsZero() {
+// reachableFor returns for how long a call has been in its lane while a callee could be reached.
+func (q *Queue) reachableFor(c *Call) time.Duration {
+	if q.reachableSince.IsZero() {
 		return 0
 	}
-	return min(q.m.now.Sub(q.served), q.m.now.Sub(c.inStateSince()))
+	return min(q.m.now.Sub(q.reachableSince), q.m.now.Sub(c.inStateSince()))
 }

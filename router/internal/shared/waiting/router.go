@@ -28,7 +28,7 @@ type Router interface {
 	Calling(callee *registry.Entry) bool
 	// Ask sends a credit request to the arbiter of a callee. An arbiter at this router may answer at once. Otherwise Ask
 	// returns the zero Credit, and the answer is passed to Machine.Credit later.
-	Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t Ticket) Credit
+	Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t CreditRequest) Credit
 	// LastSent returns a number that is larger than that of every call in flight, and smaller than that
 	// of every call that is sent from now on.
 	LastSent() uint64

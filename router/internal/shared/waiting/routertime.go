@@ -13,8 +13,8 @@ import (
 
 // routerUsageTable holds an account for each router that waits for a callee, has calls running there, or has used more than
 // its share of the callee's time.
-type routerLedger[R comparable] struct {
-	ledger
+type routerUsageTable[R comparable] struct {
+	usageTable
 	accounts []*routerAccount[R]
 }
 
@@ -27,15 +27,15 @@ type routerAccount[R comparable] struct {
 }
 
 // CountCalls turns off sharing by time, so that the arbiter shares the callee by number of calls. That is the default.
-func (a *Arbiter[R]) CountCalls() { a.ledger = nil }
+func (a *Arbiter[R]) CountCalls() { a.usage = nil }
 
 // ShareTime turns on sharing by time, and charges the routers for their usage until now. It must be called after each credit
 // request and after the end of each call, before Grant.
 func (a *Arbiter[R]) ShareTime(usageOf func(R) contract.Usage, now time.Time) {
-	if a.ledger == nil {
-		a.ledger = &routerLedger[R]{}
+	if a.usage == nil {
+		a.usage = &routerUsageTable[R]{}
 	}
-	l := a.ledger
+	l := a.usage
 	for _, c := range a.claims {
 		c.account = l.accountOf(c.from)
 		if !c.account.waits && a.Random != nil {
@@ -44,14 +44,14 @@ func (a *Arbiter[R]) ShareTime(usageOf func(R) contract.Usage, now time.Time) {
 	}
 	for _, router := range l.accounts {
 		usage := usageOf(router.from)
-		next := stake{places: usage.Open, weight: router.weight}
+		next := currentUsage{places: usage.Open, weight: router.weight}
 		at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.account == router })
 		if at >= 0 {
-			next = stake{places: usage.Open + a.claims[at].reserved, weight: max(1, a.claims[at].Flows), waits: true}
+			next = currentUsage{places: usage.Open + a.claims[at].reserved, weight: max(1, a.claims[at].Flows), waits: true}
 		}
 		l.update(&router.account, next, now)
 		if router.waits && router.phase > 0 && usage.Last > 0 {
-			router.used = max(router.used, l.entry+router.phase*usage.Last.Seconds()/float64(router.weight))
+			router.used = max(router.used, l.startLevel+router.phase*usage.Last.Seconds()/float64(router.weight))
 			router.phase = 0
 		}
 	}
@@ -62,9 +62,9 @@ func (a *Arbiter[R]) ShareTime(usageOf func(R) contract.Usage, now time.Time) {
 
 // Charges reports whether any router had waiting or running calls at the last ShareTime. The arbiter should be kept while
 // this is true, because discarding it loses the record of each router's usage.
-func (a *Arbiter[R]) Charges() bool { return a.ledger != nil && a.ledger.weight > 0 }
+func (a *Arbiter[R]) Charges() bool { return a.usage != nil && a.usage.weight > 0 }
 
-func (l *routerLedger[R]) accountOf(from R) *routerAccount[R] {
+func (l *routerUsageTable[R]) accountOf(from R) *routerAccount[R] {
 	for _, router := range l.accounts {
 		if router.from == from {
 			return router
@@ -108,5 +108,5 @@ func (a *Arbiter[R]) precedesByTime(i, j, free int, parts []int) bool {
 // from now on, although its calls have yet to arrive.
 func (a *Arbiter[R]) chargeTime(c *claim[R]) {
 	c.account.places += c.reserved
-	a.ledger.serve(&c.account.account)
+	a.usage.serve(&c.account.account)
 }

@@ -11,7 +11,7 @@ import (
 
 // blockedCallee is a queue's state for a callee that could not accept a call. While it exists, the queue sends credit
 // requests to the callee's arbiter, and sends calls to the callee only with a credit.
-type ticket struct {
+type blockedCallee struct {
 	// callee is an entry of Queue.callees.
 	callee *registry.Entry
 	// index is the position in blockedSet.blocked, or -1 after the callee was unblocked.
@@ -37,19 +37,19 @@ type ticket struct {
 }
 
 // blockedSet holds the callees to which a queue may send calls only with a credit.
-type ticketSet struct {
+type blockedSet struct {
 	// blocked and byStamp contain the same entries. The slice's fixed order keeps simulations reproducible.
-	tickets []*ticket
-	byStamp map[uint64]*ticket
+	blocked []*blockedCallee
+	byStamp map[uint64]*blockedCallee
 	// limited is the number of blocked callees with the reason Limit.
 	limited int
 	// due lists the blocked callees that the next step must handle, because they are new, have received a credit, or need
 	// their credit request repeated. So for each call that waits for a credit, a request is either sent or pending here.
-	due []*ticket
+	due []*blockedCallee
 	// renewAt is the time of the next check for credit requests that must be repeated.
 	renewAt time.Time
 	// paused lists the blocked callees that have the reason Paused and are connected to this router.
-	paused []*ticket
+	paused []*blockedCallee
 	// covered is the last class for which all eligible callees were blocked, so that blockEligibleForClass need not visit
 	// them again. It becomes nil when a callee is unblocked or the callees change.
 	covered *Class
@@ -67,7 +67,7 @@ func (q *Queue) Blocked(stamp uint64) Reason {
 // BlockedOf yields the stamp and the reason of each callee of a list that is Blocked. It may yield others too.
 func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 	return func(yield func(uint64, Reason) bool) {
-		if len(list.Entries) < len(q.tickets) {
+		if len(list.Entries) < len(q.blocked) {
 			for i := range list.Entries {
 				t := q.byStamp[list.Entries[i].Stamp]
 				if t != nil && !yield(t.callee.Stamp, t.reason) {
@@ -76,7 +76,7 @@ func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 			}
 			return
 		}
-		for _, t := range q.tickets {
+		for _, t := range q.blocked {
 			if !yield(t.callee.Stamp, t.reason) {
 				return
 			}
@@ -85,10 +85,10 @@ func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 }
 
 // HasBlocked reports whether any callee is Blocked.
-func (q *Queue) HasBlocked() bool { return len(q.tickets) > 0 }
+func (q *Queue) HasBlocked() bool { return len(q.blocked) > 0 }
 
 // OnlyLimited reports whether every blocked callee is at its concurrency limit.
-func (q *Queue) OnlyLimited() bool { return q.limited == len(q.tickets) }
+func (q *Queue) OnlyLimited() bool { return q.limited == len(q.blocked) }
 
 // Saturated reports whether calls of the same class as c already wait for room at any callee. All callees that could receive
 // c are then blocked.
@@ -107,44 +107,44 @@ func (m *Machine) Credit(key registry.ProcedureKey, stamp uint64, credit Credit)
 	return true
 }
 
-func (q *Queue) applyCredit(t *ticket, credit Credit) {
+func (q *Queue) applyCredit(t *blockedCallee, credit Credit) {
 	switch {
 	case credit.Calls > 0:
 		t.granted = credit.Calls
 		q.schedule(t)
 	case credit.Reason == Gone && q.followsNewerList(t):
-		q.touch()
+		q.markDirty()
 	case credit.Reason != 0:
 		q.setReason(t, credit.Reason)
 	}
 	if credit.Occupancy != 0 && credit.Occupancy != t.occupancy {
-		q.updateTicket(t, t.reason, credit.Occupancy)
-		q.touch()
+		q.updateBlocked(t, t.reason, credit.Occupancy)
+		q.markDirty()
 	}
 }
 
 // schedule makes the next step spend any credit for t, and send a new credit request.
-func (q *Queue) schedule(t *ticket) {
+func (q *Queue) schedule(t *blockedCallee) {
 	if !t.due {
 		t.due = true
 		q.due = append(q.due, t)
 	}
-	q.touch()
+	q.markDirty()
 }
 
 // block returns the blockedCallee for callee. If there is none, it adds one and schedules a credit request.
-func (q *Queue) takeTicket(callee *registry.Entry, why Reason) *ticket {
+func (q *Queue) block(callee *registry.Entry, why Reason) *blockedCallee {
 	t := q.byStamp[callee.Stamp]
 	if t != nil {
 		return t
 	}
 	if q.byStamp == nil {
-		q.byStamp = map[uint64]*ticket{}
+		q.byStamp = map[uint64]*blockedCallee{}
 	}
-	t = &ticket{callee: callee, index: len(q.tickets)}
-	q.tickets = append(q.tickets, t)
+	t = &blockedCallee{callee: callee, index: len(q.blocked)}
+	q.blocked = append(q.blocked, t)
 	q.byStamp[callee.Stamp] = t
-	q.unrecalled = true
+	q.needsRecall = true
 	q.noteReason(t, why)
 	q.schedule(t)
 	return t
@@ -152,12 +152,12 @@ func (q *Queue) takeTicket(callee *registry.Entry, why Reason) *ticket {
 
 // blockEligible blocks each callee that may receive c, so that credits are requested for it. It returns false if there is no
 // such callee.
-func (q *Queue) takeTickets(c *Call, why Reason) bool {
-	return q.cover(c, c.class(q.callees), why)
+func (q *Queue) blockEligible(c *Call, why Reason) bool {
+	return q.blockEligibleForClass(c, c.class(q.callees), why)
 }
 
 // blockEligibleForClass is like blockEligible, with the class of c given.
-func (q *Queue) cover(c *Call, class Class, why Reason) bool {
+func (q *Queue) blockEligibleForClass(c *Call, class Class, why Reason) bool {
 	if q.covered != nil && *q.covered == class {
 		return true
 	}
@@ -165,7 +165,7 @@ func (q *Queue) cover(c *Call, class Class, why Reason) bool {
 	entries := q.callees.Group(class.Group).Entries
 	for i := range entries {
 		callee := q.callees.FindAt(entries[i].Member, entries[i].Stamp)
-		if c.Request.MayTake(q.callees, class, callee) && q.takeTicket(callee, why).reason != Gone {
+		if c.Request.MayTake(q.callees, class, callee) && q.block(callee, why).reason != Gone {
 			found = true
 		}
 	}
@@ -176,21 +176,21 @@ func (q *Queue) cover(c *Call, class Class, why Reason) bool {
 }
 
 // mayTake reports whether the callee t is eligible for c, a call that is not tied to one callee.
-func (q *Queue) mayTake(c *Call, t *ticket) bool {
+func (q *Queue) mayTake(c *Call, t *blockedCallee) bool {
 	return c.Request.MayTake(q.callees, c.class(q.callees), t.callee)
 }
 
 // unblock removes t from the blocked callees. Calls that waited for that callee alone are routed again.
-func (q *Queue) dropTicket(t *ticket) {
+func (q *Queue) unblock(t *blockedCallee) {
 	q.rerouteSet(&t.lanes)
-	last := len(q.tickets) - 1
-	q.tickets[t.index] = q.tickets[last]
-	q.tickets[t.index].index = t.index
-	q.tickets[last] = nil
-	q.tickets = q.tickets[:last]
+	last := len(q.blocked) - 1
+	q.blocked[t.index] = q.blocked[last]
+	q.blocked[t.index].index = t.index
+	q.blocked[last] = nil
+	q.blocked = q.blocked[:last]
 	delete(q.byStamp, t.callee.Stamp)
 	t.index = -1
-	q.updateTicket(t, t.reason, NotLimited)
+	q.updateBlocked(t, t.reason, NotLimited)
 	q.covered = nil
 	if t.reason == Limit {
 		q.limited--
@@ -199,13 +199,13 @@ func (q *Queue) dropTicket(t *ticket) {
 }
 
 // refreshBlocked points the blocked callees to their entries in a new callee list, and removes the callees that are gone.
-func (q *Queue) refreshTickets() {
+func (q *Queue) refreshBlocked() {
 	q.covered = nil
-	for i := len(q.tickets) - 1; i >= 0; i-- {
-		t := q.tickets[i]
+	for i := len(q.blocked) - 1; i >= 0; i-- {
+		t := q.blocked[i]
 		callee := q.callees.FindAt(t.callee.Member, t.callee.Stamp)
 		if callee == nil || !callee.Member.Up.Load() || t.reason == Gone {
-			q.dropTicket(t)
+			q.unblock(t)
 		} else {
 			t.callee = callee
 		}
@@ -213,7 +213,7 @@ func (q *Queue) refreshTickets() {
 }
 
 // setReason changes why calls wait for a callee, which determines whether they may go to another.
-func (q *Queue) setReason(t *ticket, why Reason) {
+func (q *Queue) setReason(t *blockedCallee, why Reason) {
 	if t.reason == why {
 		return
 	}
@@ -231,18 +231,18 @@ func (q *Queue) setReason(t *ticket, why Reason) {
 		q.covered = nil
 		q.revalidate()
 	}
-	q.touch()
+	q.markDirty()
 }
 
 // noteReason sets t.reason, and updates the counts and lists that depend on it.
-func (q *Queue) noteReason(t *ticket, why Reason) {
+func (q *Queue) noteReason(t *blockedCallee, why Reason) {
 	if t.reason == Limit {
 		q.limited--
 	}
 	if why == Limit {
 		q.limited++
 	}
-	q.updateTicket(t, why, t.occupancyAfter(why))
+	q.updateBlocked(t, why, t.occupancyAfter(why))
 	q.notePause(t)
 }
 
@@ -252,9 +252,9 @@ func (q *Queue) noteReason(t *ticket, why Reason) {
 // these are different calls for long, other routers starve. An arbiter sorts only by that age, so adding an offset to it
 // would prioritize calls across routers. The offset must be constant for one call, because isOutdated recognizes the call by
 // its age. A newly queued call triggers no request: the arbiter learns of it after the next credit or renewal.
-func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
+func (q *Queue) firstFor(t *blockedCallee) (*Call, CreditRequest) {
 	var first *Call
-	ask := Ticket{Reason: t.reason}
+	ask := CreditRequest{Reason: t.reason}
 	for l := range q.lanesFor(t) {
 		ask.Calls += len(l.calls)
 		ask.Bytes += l.bytes
@@ -265,7 +265,7 @@ func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 		}
 	}
 	if first == nil {
-		return nil, Ticket{}
+		return nil, CreditRequest{}
 	}
 	if q.isFair() {
 		next, flows := q.nextTurn(t)
@@ -278,7 +278,7 @@ func (q *Queue) firstFor(t *ticket) (*Call, Ticket) {
 }
 
 // lanesFor yields the lanes whose calls wait for room at the callee t, including the eligible shared lanes.
-func (q *Queue) lanesFor(t *ticket) iter.Seq[*lane] {
+func (q *Queue) lanesFor(t *blockedCallee) iter.Seq[*lane] {
 	return func(yield func(*lane) bool) {
 		for _, l := range t.lanes {
 			if !yield(l) {
@@ -295,7 +295,7 @@ func (q *Queue) lanesFor(t *ticket) iter.Seq[*lane] {
 
 // exchangeCredits spends the received credits, and sends the credit requests that are due. It returns false if the step's
 // work budget runs out first. It stops when calls were rerouted, since these may have to go first.
-func (q *Queue) useTickets() bool {
+func (q *Queue) exchangeCredits() bool {
 	q.scheduleRenewals()
 	for len(q.due) > 0 && !q.rerouted {
 		if q.m.work <= 0 {
@@ -307,7 +307,7 @@ func (q *Queue) useTickets() bool {
 		q.due = q.due[1:]
 		t.due = false
 		if t.index >= 0 {
-			q.useTicket(t)
+			q.exchangeCredit(t)
 		}
 	}
 	return true
@@ -320,21 +320,21 @@ func (q *Queue) scheduleRenewals() {
 		return
 	}
 	q.renewAt = now.Add(PollInterval)
-	for _, t := range q.tickets {
+	for _, t := range q.blocked {
 		if now.Sub(t.sent) >= Renewal {
 			q.schedule(t)
 		}
 	}
 }
 
-func (q *Queue) useTicket(t *ticket) {
+func (q *Queue) exchangeCredit(t *blockedCallee) {
 	fresh := t.sent.IsZero()
 	settles := fresh || t.granted > 0
 	t.sent = q.m.now
 	if t.reason == Gone {
 		t.granted = 0
 		if !fresh && !settles { // the callee is still listed, so it is tried again
-			q.dropTicket(t)
+			q.unblock(t)
 			q.revalidate()
 		}
 		return
@@ -352,7 +352,7 @@ func (q *Queue) useTicket(t *ticket) {
 	if fresh && ask.Calls == 0 {
 		// No call waits for this callee, but it was full. Asking for one call keeps the callee blocked, so new calls skip it
 		// until its arbiter reports room.
-		ask = Ticket{Calls: 1, Reason: t.reason}
+		ask = CreditRequest{Calls: 1, Reason: t.reason}
 	}
 	ask.Settles = settles
 	if q.HasPolicy() {
@@ -363,17 +363,17 @@ func (q *Queue) useTicket(t *ticket) {
 	}
 	q.applyCredit(t, q.m.router.Ask(q.ID, t.callee.Member, t.callee.Stamp, ask))
 	if ask.Calls == 0 && t.reason != Gone {
-		q.dropTicket(t)
+		q.unblock(t)
 	}
 }
 
 // isOutdated reports whether a credit was granted for a call that has ended in the queue, and would go to a much newer
 // one. Other routers may have older calls, so the arbiter has to decide again.
-func (q *Queue) isOutdated(t *ticket) bool {
+func (q *Queue) isOutdated(t *blockedCallee) bool {
 	if q.isFair() {
 		return false // with fairness, credits do not depend on the age of calls
 	}
-	if len(q.shared) > 0 && len(q.tickets) > 1 {
+	if len(q.shared) > 0 && len(q.blocked) > 1 {
 		return false // the first call is expected to have gone to another callee
 	}
 	first, ask := q.firstFor(t)
@@ -382,7 +382,7 @@ func (q *Queue) isOutdated(t *ticket) bool {
 
 // spend sends as many calls to the callee t as its credit allows. The next credit request returns any unused part to the
 // arbiter, which grants it anew.
-func (q *Queue) spend(t *ticket) {
+func (q *Queue) spend(t *blockedCallee) {
 	left := t.granted
 	t.granted = 0
 	for bytes := 0; left > 0 && (bytes == 0 || q.m.work > 0); q.m.work-- {
@@ -414,11 +414,11 @@ func (q *Queue) spend(t *ticket) {
 }
 
 // notePause updates q.paused after t was added, changed or removed.
-func (q *Queue) notePause(t *ticket) {
+func (q *Queue) notePause(t *blockedCallee) {
 	if t.callee.Handle == nil {
 		return
 	}
-	q.paused = slices.DeleteFunc(q.paused, func(other *ticket) bool { return other == t })
+	q.paused = slices.DeleteFunc(q.paused, func(other *blockedCallee) bool { return other == t })
 	if t.reason == Paused && t.index >= 0 {
 		q.paused = append(q.paused, t)
 	}

@@ -76,7 +76,7 @@ type limitCounts struct {
 }
 
 // count adds t to the counts if n is 1, and removes it if n is -1.
-func (c *limitCounts) count(t *ticket, n int) {
+func (c *limitCounts) count(t *blockedCallee, n int) {
 	if t.atLimit() {
 		c.atLimit += n
 	}
@@ -86,7 +86,7 @@ func (c *limitCounts) count(t *ticket, n int) {
 }
 
 // atLimit reports whether the callee is at its concurrency limit, as far as this router knows.
-func (t *ticket) atLimit() bool {
+func (t *blockedCallee) atLimit() bool {
 	return t.occupancy == Occupied || t.occupancy == Unconfirmed && t.reason == Limit
 }
 
@@ -144,8 +144,8 @@ func (q *Queue) limitsOf(l *lane) (limits limitCounts) {
 	case l.state != ForRoom:
 	case l.set == &q.shared:
 		limits = q.policy.limitCounts
-	case l.ticket != nil:
-		limits.count(l.ticket, 1)
+	case l.waitsFor != nil:
+		limits.count(l.waitsFor, 1)
 	}
 	return limits
 }
@@ -176,15 +176,15 @@ func (q *Queue) retime(l *lane) {
 }
 
 // assignLane records that l waits for the callee t, or for any callee if t is nil.
-func (q *Queue) assignLane(l *lane, t *ticket) {
-	if l.ticket != t {
-		l.ticket = t
+func (q *Queue) assignLane(l *lane, t *blockedCallee) {
+	if l.waitsFor != t {
+		l.waitsFor = t
 		q.retime(l)
 	}
 }
 
 // updateBlocked sets the reason and occupancy of t, and starts or stops the stopwatches of the lanes that wait for it.
-func (q *Queue) updateTicket(t *ticket, why Reason, occupancy Occupancy) {
+func (q *Queue) updateBlocked(t *blockedCallee, why Reason, occupancy Occupancy) {
 	if q.policy != nil {
 		q.policy.count(t, -1)
 	}
@@ -203,7 +203,7 @@ func (q *Queue) updateTicket(t *ticket, why Reason, occupancy Occupancy) {
 }
 
 // occupancyAfter returns the occupancy to assume for the callee when its reason changes to why.
-func (t *ticket) occupancyAfter(why Reason) Occupancy {
+func (t *blockedCallee) occupancyAfter(why Reason) Occupancy {
 	switch {
 	case why == Paused || why == Gone:
 		return NotLimited

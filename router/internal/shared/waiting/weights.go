@@ -20,7 +20,7 @@ const phases = 1 << 16
 func (c *claim[R]) stride() float64 { return 1 / float64(max(1, c.Flows)) }
 
 // sharesByFlows reports whether routers are served in proportion to their flows, and not by the age of their calls.
-func (a *Arbiter[R]) weighs() bool {
+func (a *Arbiter[R]) sharesByFlows() bool {
 	return slices.ContainsFunc(a.claims, func(c *claim[R]) bool { return c.Flows > 0 })
 }
 
@@ -45,7 +45,7 @@ func (a *Arbiter[R]) share(free int, now time.Time) []int {
 	parts := make([]int, len(a.claims))
 	due := func(i int) float64 { return a.claims[i].due + float64(parts[i])*a.claims[i].stride() }
 	precedes := func(i, j int) bool {
-		if a.ledger != nil {
+		if a.usage != nil {
 			return a.precedesByTime(i, j, free, parts)
 		}
 		return due(i) < due(j)
@@ -71,7 +71,7 @@ func (c *claim[R]) demand(now time.Time) int {
 	if !c.credited {
 		return 2*c.Calls + spareCalls
 	}
-	creditedAt := c.expires.Add(-creditLife)
+	creditedAt := c.expires.Add(-creditTTL)
 	if now.Sub(creditedAt) >= PollInterval {
 		return 0
 	}

@@ -25,7 +25,7 @@ func TestArbiterWeighsRoutersByTheirFlows(t *testing.T) {
 				a := Arbiter[int]{Random: random.IntN}
 				for range 1200 / test.arbiters / test.room {
 					for router, flows := range test.flows {
-						a.Ask(router, Ticket{Calls: 1000, Flows: flows, Settles: true}, start)
+						a.Ask(router, CreditRequest{Calls: 1000, Flows: flows, Settles: true}, start)
 					}
 					for _, g := range a.Grant(test.room, 0, start) {
 						got[g.To] += g.Calls
@@ -41,10 +41,10 @@ func TestArbiterWeighsRoutersByTheirFlows(t *testing.T) {
 
 func TestArbiterKeepsTheShareOfARouterWhoseCreditIsInTransit(t *testing.T) {
 	var a Arbiter[string]
-	a.Ask("far", Ticket{Calls: 100, Flows: 10}, start)
-	a.Ask("near", Ticket{Calls: 100, Flows: 1}, start)
+	a.Ask("far", CreditRequest{Calls: 100, Flows: 10}, start)
+	a.Ask("near", CreditRequest{Calls: 100, Flows: 1}, start)
 	wantCredits(t, a.Grant(2, 0, start), Grant[string]{"far", Credit{Calls: 1}}, Grant[string]{"near", Credit{Calls: 1}})
-	a.Ask("near", Ticket{Calls: 99, Flows: 1, Settles: true}, start)
+	a.Ask("near", CreditRequest{Calls: 99, Flows: 1, Settles: true}, start)
 	wantCredits(t, a.Grant(3, 0, start))
 	wantCredits(t, a.Grant(3, 0, start.Add(PollInterval)), Grant[string]{"near", Credit{Calls: 2}})
 }

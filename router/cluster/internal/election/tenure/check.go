@@ -11,19 +11,19 @@ import (
 // steps.
 func (l *Ledger) Check() error {
 	var errs []error
-	for _, election := range slices.SortedFunc(maps.Keys(l.territories.byElection), CompareKeys) {
-		for _, t := range l.territories.byElection[election] {
-			errs = append(errs, l.checkTerritory(t))
+	for _, election := range slices.SortedFunc(maps.Keys(l.scopes.byElection), CompareKeys) {
+		for _, t := range l.scopes.byElection[election] {
+			errs = append(errs, l.checkScopeState(t))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (l *Ledger) checkTerritory(t *Territory) error {
+func (l *Ledger) checkScopeState(t *ScopeState) error {
 	switch {
 	case len(t.tenures) == 0 && t.lease == nil:
 		return fmt.Errorf("%s: a territory is empty", t.election.URI)
-	case t.lease != nil && (t.lease != l.leases[t.election] || t.lease.territory != t):
+	case t.lease != nil && (t.lease != l.leases[t.election] || t.lease.scopeState != t):
 		return fmt.Errorf("%s: the lease of a territory is not in the ledger", t.election.URI)
 	}
 	for _, other := range t.overlaps {

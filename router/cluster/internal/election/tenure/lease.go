@@ -27,8 +27,8 @@ const (
 type lease struct {
 	// scopeState is nil once the lease is released. The released lease stays in the ledger, so that a delayed renewal cannot
 	// revive it.
-	territory *Territory
-	session   wamp.ID
+	scopeState *ScopeState
+	session    wamp.ID
 	// term and serial order the changes of a lease. Only the router of the term's holder makes them.
 	term, serial uint64
 	until        time.Time
@@ -39,25 +39,25 @@ type lease struct {
 	sentTo []registry.Vote
 }
 
-func (l *lease) lasts() bool { return l != nil && l.territory != nil }
+func (l *lease) isHeld() bool { return l != nil && l.scopeState != nil }
 
-func (l *lease) isHeldBy(session wamp.ID) bool { return l.lasts() && l.session == session }
+func (l *lease) isHeldBy(session wamp.ID) bool { return l.isHeld() && l.session == session }
 
 // leaseMargin returns how long routers honor a lease beyond its duration.
 func leaseMargin(duration time.Duration) time.Duration { return min(duration/10, maxLeaseMargin) }
 
 // LeaseOf returns the session that holds an election's lease, and the scope that the lease covers. If there is no lease, it
 // returns 0 and nil.
-func (l *Ledger) LeaseOf(election Key) (wamp.ID, *Territory) {
+func (l *Ledger) LeaseOf(election Key) (wamp.ID, *ScopeState) {
 	held := l.leases[election]
-	if !held.lasts() {
+	if !held.isHeld() {
 		return 0, nil
 	}
-	return held.session, held.territory
+	return held.session, held.scopeState
 }
 
 // LeaseCovering returns a leased scope that contains procedure, or nil.
-func (l *Ledger) LeaseOver(procedure Key) *Territory {
+func (l *Ledger) LeaseCovering(procedure Key) *ScopeState {
 	if len(l.leases) == 0 {
 		return nil
 	}
@@ -86,16 +86,16 @@ func (l *Ledger) store(election Key, next *lease) {
 		l.leases[election] = next
 		l.host.ExpireAt(election, next.until)
 	}
-	if old.lasts() {
-		old.territory.lease = nil
+	if old.isHeld() {
+		old.scopeState.lease = nil
 	}
-	if next.lasts() {
-		next.territory.lease = next
+	if next.isHeld() {
+		next.scopeState.lease = next
 	}
-	if old.lasts() && old.territory.lease == nil {
-		l.noteChange(old.territory)
+	if old.isHeld() && old.scopeState.lease == nil {
+		l.noteChange(old.scopeState)
 	}
-	if old.lasts() != next.lasts() {
+	if old.isHeld() != next.isHeld() {
 		l.host.LeaseChanged(election)
 	}
 }
@@ -111,7 +111,7 @@ func (l *Ledger) Expire(election Key) {
 // publish stores a change of a lease that was made here, and sends it to the other routers.
 func (l *Ledger) publish(election Key, next *lease, confirm bool) {
 	old := l.leases[election]
-	renews := old.lasts() && old.term == next.term // the scope cannot change within a term
+	renews := old.isHeld() && old.term == next.term // the scope cannot change within a term
 	l.serial++
 	next.serial = l.serial
 	l.store(election, next)
@@ -129,18 +129,18 @@ func (l *Ledger) publish(election Key, next *lease, confirm bool) {
 
 func (l *Ledger) newsOf(election Key, of *lease, withScope bool) *LeaseNews {
 	news := &LeaseNews{Seat: Seat{election, of.session}, Term: of.term, Serial: of.serial}
-	if !of.lasts() {
+	if !of.isHeld() {
 		return news
 	}
 	news.Remaining = max(of.until.Sub(l.now), 1)
 	if withScope {
-		news.Scope = of.territory.scope
+		news.Scope = of.scopeState.scope
 	}
 	return news
 }
 
 // forwardLease sends the lease on t, if any, to a router that has requested a vote. Each renewal is sent once per link.
-func (l *Ledger) forwardLease(to *registry.Member, t *Territory) {
+func (l *Ledger) forwardLease(to *registry.Member, t *ScopeState) {
 	held := t.lease
 	// An expired lease is not forwarded, or two routers would keep extending it for each other.
 	if held == nil || !l.now.Before(held.until) {
@@ -166,7 +166,7 @@ func (l *Ledger) OnLeaseNews(from *registry.Member, news *LeaseNews) {
 		next := &lease{session: news.Session, term: news.Term, serial: news.Serial, until: l.now.Add(releaseMemory)}
 		if news.Remaining > 0 {
 			next.until = l.now.Add(news.Remaining)
-			next.territory = l.territoryOfNews(news, old, holder)
+			next.scopeState = l.scopeStateOfNews(news, old, holder)
 		}
 		l.store(news.Election, next)
 	}
@@ -177,18 +177,18 @@ func (l *Ledger) OnLeaseNews(from *registry.Member, news *LeaseNews) {
 
 // scopeStateOfNews returns the scope of the unreleased lease in news. If news omits the scope, it falls back to that of the
 // previous lease old, of holder, or of the local declarations. old and holder may be nil.
-func (l *Ledger) territoryOfNews(news *LeaseNews, old *lease, holder *tenure) *Territory {
+func (l *Ledger) scopeStateOfNews(news *LeaseNews, old *lease, holder *tenure) *ScopeState {
 	switch {
 	case !news.Election.IsService():
-		return l.territories.acquire(news.Election, "")
+		return l.scopes.acquire(news.Election, "")
 	case !news.Scope.isEmpty():
-		return l.territories.acquire(news.Election, news.Scope.Encode())
-	case old.lasts() && old.term == news.Term:
-		return old.territory
+		return l.scopes.acquire(news.Election, news.Scope.Encode())
+	case old.isHeld() && old.term == news.Term:
+		return old.scopeState
 	case holder != nil:
-		return holder.territory
+		return holder.scopeState
 	}
-	return l.territories.acquire(news.Election, l.host.DeclaredScope(news.Election))
+	return l.scopes.acquire(news.Election, l.host.DeclaredScope(news.Election))
 }
 
 // NoteList must be called when another router's records and leases have arrived. It tracks whether this router has received

@@ -18,7 +18,7 @@ type Record struct {
 	Session wamp.ID
 	// Stamp identifies the record in a VoteRequest. Position is the session's position in the order of succession; the
 	// ledger only stores it for callers of [ScopeState.Has].
-	Stamp, Place uint64
+	Stamp, Position uint64
 	// The ledger uses only the fields Phase, Term and Scope.
 	standing.Tenure
 	// FollowsTerm is true if another session was already the elected holder when this router learned of the record. It
@@ -28,12 +28,12 @@ type Record struct {
 
 // IsRelevant reports whether the election must take the record into account. Unless the election needs a majority (strict),
 // the records of unreachable routers are ignored, so that each side of a split can elect a holder.
-func (r Record) Counts(strict bool) bool { return strict || r.Member.Up.Load() }
+func (r Record) IsRelevant(strict bool) bool { return strict || r.Member.Up.Load() }
 
 // tenure is the record of a session, at any router, that is claiming, holding or handing over an election.
 type tenure struct {
 	Record
-	territory *Territory
+	scopeState *ScopeState
 	// voted is true if this router has voted for the session in the record's current term.
 	voted bool
 }
@@ -47,7 +47,7 @@ type tenureKey struct {
 // record is passed with phase Standby.
 func (l *Ledger) Observe(election Key, r Record) {
 	key := tenureKey{Seat{election, r.Session}, r.Member.ID}
-	t := l.territories.tenures[key]
+	t := l.scopes.tenures[key]
 	if t == nil {
 		t = &tenure{Record: Record{Member: r.Member, Session: r.Session, FollowsTerm: r.FollowsTerm}}
 	}
@@ -64,23 +64,23 @@ func (l *Ledger) Observe(election Key, r Record) {
 		l.NoteLargestTerm(election, r.Term)
 	}
 	if r.Member == l.self {
-		l.reviewBallot(key.Seat, t.Tenure, r.Tenure)
+		l.updateBallot(key.Seat, t.Tenure, r.Tenure)
 	}
-	t.Place = r.Place
+	t.Position = r.Position
 	t.Tenure = r.Tenure
 	if r.Phase == standing.Standby {
-		delete(l.territories.tenures, key)
+		delete(l.scopes.tenures, key)
 		l.move(t, nil)
 		return
 	}
-	l.territories.tenures[key] = t
-	l.move(t, l.territories.acquire(election, l.scopeOf(key.Seat, t)))
+	l.scopes.tenures[key] = t
+	l.move(t, l.scopes.acquire(election, l.scopeOf(key.Seat, t)))
 }
 
 // move detaches t from its current scope and attaches it to the scope to, which may be nil.
-func (l *Ledger) move(t *tenure, to *Territory) {
-	from := t.territory
-	t.territory = to
+func (l *Ledger) move(t *tenure, to *ScopeState) {
+	from := t.scopeState
+	t.scopeState = to
 	if to != nil && to != from {
 		to.tenures = append(to.tenures, t)
 	}
@@ -94,13 +94,13 @@ func (l *Ledger) move(t *tenure, to *Territory) {
 }
 
 // noteChange wakes the sessions that wait for a change of t, and removes t if no tenure or lease uses it.
-func (l *Ledger) noteChange(t *Territory) {
+func (l *Ledger) noteChange(t *ScopeState) {
 	waiting := t.Waiting()
 	t.waiting = nil
 	for _, seat := range waiting {
 		l.host.Wake(seat)
 	}
-	l.territories.release(t)
+	l.scopes.release(t)
 }
 
 // scopeOf returns the encoded set of procedures that t covers. If the record of a service has no scope, the session's
@@ -115,16 +115,16 @@ func (l *Ledger) scopeOf(seat Seat, t *tenure) cbor.ByteString {
 // NoteRegistered must be called when the result of Host.RegisteredScope may have changed for a session of a router.
 func (l *Ledger) NoteRegistered(seat Seat, at *registry.Member) {
 	key := tenureKey{seat, at.ID}
-	t := l.territories.tenures[key]
+	t := l.scopes.tenures[key]
 	if t != nil && t.Scope == "" {
-		l.territories.unscoped[key] = struct{}{}
+		l.scopes.unscoped[key] = struct{}{}
 	}
 }
 
 // updateScopes recomputes the scopes of the tenures in scopeIndex.unscoped. This is done lazily, before a read, since a
 // session may register thousands of procedures in one step.
 func (l *Ledger) updateScopes() {
-	all := &l.territories
+	all := &l.scopes
 	if len(all.unscoped) == 0 {
 		return
 	}
@@ -141,15 +141,15 @@ func (l *Ledger) updateScopes() {
 // find returns the tenure that the router at has published for seat, or nil if the session is a standby or unknown.
 func (l *Ledger) find(seat Seat, at *registry.Member) *tenure {
 	l.updateScopes()
-	return l.territories.tenures[tenureKey{seat, at.ID}]
+	return l.scopes.tenures[tenureKey{seat, at.ID}]
 }
 
 // TenureOf returns the record that the router at has published for seat, and the state of the record's scope. The state is
 // nil if the session is a standby or unknown.
-func (l *Ledger) TenureOf(seat Seat, at *registry.Member) (Record, *Territory) {
+func (l *Ledger) TenureOf(seat Seat, at *registry.Member) (Record, *ScopeState) {
 	t := l.find(seat, at)
 	if t == nil {
 		return Record{}, nil
 	}
-	return t.Record, t.territory
+	return t.Record, t.scopeState
 }

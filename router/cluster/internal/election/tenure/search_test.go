@@ -24,7 +24,7 @@ func (w *world) advance(c *candidate) {
 		w.count(c)
 	case c.phase == standing.HandedOver, !c.node.KeepsMajority(c.seat), c.node.impatient && c.node.Suspended(c.seat):
 		w.publish(c, standing.Standby, 0)
-	case !c.node.Stands(c.seat, c.renewal):
+	case !c.node.IsValid(c.seat, c.renewal):
 		w.renew(c)
 	default:
 		w.tell(c)

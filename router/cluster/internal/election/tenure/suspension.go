@@ -36,7 +36,7 @@ func (l *Ledger) Suspended(seat Seat) bool {
 // deferVote reports whether a binding vote of the router from must not count yet, because the holder had no majority when
 // the vote arrived. If so, it adds the vote to b.deferred. A router that votes on a new link may have backed another holder
 // before. The holder keeps asking that router, so the vote is evaluated again.
-func (l *Ledger) defers(b *ballot, from *registry.Member) bool {
+func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 	vote := deferredVote{Vote: linkTo(from), at: l.now}
 	for _, earlier := range b.deferred {
 		if earlier.Vote == vote.Vote {

@@ -16,13 +16,13 @@ import (
 // ScopeState holds the tenures and the lease that cover one set of procedures in one election. It exists while it has a
 // tenure or a lease. Its overlaps with other scopes are computed once, when it is added, and do not depend on this router's
 // declarations.
-type Territory struct {
+type ScopeState struct {
 	election Key
 	scope    Scope
 	// encoded is the scope's encoding in records. It is empty in the election of a single procedure.
 	encoded cbor.ByteString
 	// overlaps lists this scope, the other scopes of its election, and all scopes that share a procedure with it.
-	overlaps []*Territory
+	overlaps []*ScopeState
 	tenures  []*tenure
 	lease    *lease
 	// waiting holds the sessions that have called Await since the scope's last change.
@@ -30,24 +30,24 @@ type Territory struct {
 }
 
 // Election returns the key of the election that the scope belongs to.
-func (t *Territory) Election() Key { return t.election }
+func (t *ScopeState) Election() Key { return t.election }
 
 // Scope returns the set of procedures.
-func (t *Territory) Scope() Scope { return t.scope }
+func (t *ScopeState) Scope() Scope { return t.scope }
 
 // Leased reports whether a session holds a lease on the scope.
-func (t *Territory) Leased() bool { return t.lease != nil }
+func (t *ScopeState) Leased() bool { return t.lease != nil }
 
 // Has reports whether which returns true for the record of any tenure with this scope.
-func (t *Territory) Has(which func(Record) bool) bool {
+func (t *ScopeState) Has(which func(Record) bool) bool {
 	return slices.ContainsFunc(t.tenures, func(other *tenure) bool { return which(other.Record) })
 }
 
 // Overlaps reports whether t and other belong to the same election, or share a procedure.
-func (t *Territory) Overlaps(other *Territory) bool { return slices.Contains(t.overlaps, other) }
+func (t *ScopeState) Overlaps(other *ScopeState) bool { return slices.Contains(t.overlaps, other) }
 
 // Await requests one call of Host.Wake for seat, when a tenure with this scope changes or the scope's lease ends.
-func (t *Territory) Await(seat Seat) {
+func (t *ScopeState) Await(seat Seat) {
 	if t.waiting == nil {
 		t.waiting = map[Seat]struct{}{}
 	}
@@ -55,11 +55,11 @@ func (t *Territory) Await(seat Seat) {
 }
 
 // Waiting returns the seats that have called Await and have not been woken yet, sorted.
-func (t *Territory) Waiting() []Seat { return slices.SortedFunc(maps.Keys(t.waiting), compareSeats) }
+func (t *ScopeState) Waiting() []Seat { return slices.SortedFunc(maps.Keys(t.waiting), compareSeats) }
 
 // scopeIndex indexes all ScopeStates by election and by URI, to find overlapping scopes.
-type territories struct {
-	byElection map[Key][]*Territory
+type scopeIndex struct {
+	byElection map[Key][]*ScopeState
 	tenures    map[tenureKey]*tenure
 	// unscoped holds the tenures whose scope must be recomputed. Their routers publish no scope, so it is inferred from the
 	// session's registrations, which have changed.
@@ -72,15 +72,15 @@ type territories struct {
 
 // part is one procedure or pattern of a scope. Parts are sorted by realm and by head, the literal prefix of their URIs.
 type part struct {
-	key       Key
-	head      string
-	pattern   bool
-	territory *Territory // nil if the part is only a search key
+	key        Key
+	head       string
+	pattern    bool
+	scopeState *ScopeState // nil if the part is only a search key
 }
 
-func newTerritories() territories {
-	return territories{
-		byElection: map[Key][]*Territory{}, tenures: map[tenureKey]*tenure{}, unscoped: map[tenureKey]struct{}{},
+func newScopeIndex() scopeIndex {
+	return scopeIndex{
+		byElection: map[Key][]*ScopeState{}, tenures: map[tenureKey]*tenure{}, unscoped: map[tenureKey]struct{}{},
 		parts: btree.NewG(16, isBefore), headLengths: map[int]int{},
 	}
 }
@@ -90,19 +90,19 @@ func isBefore(a, b part) bool {
 	switch {
 	case order != 0:
 		return order < 0
-	case a.territory == nil || b.territory == nil:
-		return b.territory != nil
+	case a.scopeState == nil || b.scopeState == nil:
+		return b.scopeState != nil
 	}
-	order = cmp.Or(CompareKeys(a.key, b.key), CompareKeys(a.territory.election, b.territory.election))
-	return cmp.Or(order, cmp.Compare(a.territory.encoded, b.territory.encoded)) < 0
+	order = cmp.Or(CompareKeys(a.key, b.key), CompareKeys(a.scopeState.election, b.scopeState.election))
+	return cmp.Or(order, cmp.Compare(a.scopeState.encoded, b.scopeState.encoded)) < 0
 }
 
-func (s Scope) parts(owner *Territory) (parts []part) {
+func (s Scope) parts(owner *ScopeState) (parts []part) {
 	for _, key := range s.Procedures {
-		parts = append(parts, part{key: key, head: key.URI, territory: owner})
+		parts = append(parts, part{key: key, head: key.URI, scopeState: owner})
 	}
 	for _, key := range s.Patterns {
-		parts = append(parts, part{key: key, head: head(key), pattern: true, territory: owner})
+		parts = append(parts, part{key: key, head: head(key), pattern: true, scopeState: owner})
 	}
 	return parts
 }
@@ -120,7 +120,7 @@ func (a part) overlaps(b part) bool {
 }
 
 // find returns the state of the encoded scope in election, or nil.
-func (all *territories) find(election Key, encoded cbor.ByteString) *Territory {
+func (all *scopeIndex) find(election Key, encoded cbor.ByteString) *ScopeState {
 	for _, t := range all.byElection[election] {
 		if t.encoded == encoded {
 			return t
@@ -130,18 +130,18 @@ func (all *territories) find(election Key, encoded cbor.ByteString) *Territory {
 }
 
 // search returns all scopes of election, and the scopes of other elections that share a procedure with scope.
-func (all *territories) search(election Key, scope Scope) []*Territory {
+func (all *scopeIndex) search(election Key, scope Scope) []*ScopeState {
 	found := slices.Clone(all.byElection[election])
-	seen := map[*Territory]bool{}
+	seen := map[*ScopeState]bool{}
 	for _, own := range scope.parts(nil) {
 		visit := func(head string, matches func(other string) bool) {
 			all.parts.AscendGreaterOrEqual(part{key: own.key, head: head}, func(other part) bool {
 				if other.key.Realm != own.key.Realm || !matches(other.head) {
 					return false
 				}
-				if other.territory.election != election && !seen[other.territory] && own.overlaps(other) {
-					seen[other.territory] = true
-					found = append(found, other.territory)
+				if other.scopeState.election != election && !seen[other.scopeState] && own.overlaps(other) {
+					seen[other.scopeState] = true
+					found = append(found, other.scopeState)
 				}
 				return true
 			})
@@ -159,12 +159,12 @@ func (all *territories) search(election Key, scope Scope) []*Territory {
 }
 
 // acquire returns the state of the encoded scope in election, and creates it if needed.
-func (all *territories) acquire(election Key, encoded cbor.ByteString) *Territory {
+func (all *scopeIndex) acquire(election Key, encoded cbor.ByteString) *ScopeState {
 	t := all.find(election, encoded)
 	if t != nil {
 		return t
 	}
-	t = &Territory{election: election, encoded: encoded, scope: scopeIn(election, encoded)}
+	t = &ScopeState{election: election, encoded: encoded, scope: scopeIn(election, encoded)}
 	t.overlaps = all.search(election, t.scope)
 	for _, other := range t.overlaps {
 		other.overlaps = append(other.overlaps, t)
@@ -188,7 +188,7 @@ func scopeIn(election Key, encoded cbor.ByteString) Scope {
 }
 
 // release removes t from the index if no tenure or lease uses it.
-func (all *territories) release(t *Territory) {
+func (all *scopeIndex) release(t *ScopeState) {
 	if len(t.tenures) > 0 || t.lease != nil {
 		return
 	}
@@ -216,9 +216,9 @@ func without[T comparable](list []T, value T) []T {
 // Overlapping returns all scopes of election, and the scopes of other elections that share a procedure with the encoded
 // scope. encoded is empty in the election of a single procedure. The result must not be modified, and is valid until the
 // ledger's next input.
-func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*Territory {
+func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*ScopeState {
 	l.updateScopes()
-	all := &l.territories
+	all := &l.scopes
 	if l.table.Flaw.Is(flaw.NoOverlap) || len(all.byElection) == 0 {
 		return all.byElection[election]
 	}
@@ -229,4 +229,4 @@ func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*Territory
 	return all.search(election, scopeIn(election, encoded))
 }
 
-func (l *Ledger) overlapsOf(t *Territory) []*Territory { return l.Overlapping(t.election, t.encoded) }
+func (l *Ledger) overlapsOf(t *ScopeState) []*ScopeState { return l.Overlapping(t.election, t.encoded) }

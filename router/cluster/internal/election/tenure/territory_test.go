@@ -75,7 +75,7 @@ func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
 		delete(held, session)
 		a := randomArea(random)
 		found := b.Overlapping(a.election, a.scope.Encode())
-		want := map[*Territory]bool{}
+		want := map[*ScopeState]bool{}
 		for other, its := range held {
 			_, territory := b.TenureOf(Seat{its.election, other}, b.r1)
 			if a.overlaps(its) {
@@ -95,14 +95,14 @@ func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
 	for session, a := range held {
 		b.list(Seat{a.election, session}, b.r1, standing.Standby, 0)
 	}
-	expect(t, "what is left in the index", b.territories.parts.Len()+len(b.territories.byElection)+len(b.territories.tenures), 0)
-	for _, count := range b.territories.headLengths {
+	expect(t, "what is left in the index", b.scopes.parts.Len()+len(b.scopes.byElection)+len(b.scopes.tenures), 0)
+	for _, count := range b.scopes.headLengths {
 		expect(t, "patterns that are left", count, 0)
 	}
 }
 
 func TestLookUpInTheIndexBeginsAheadOfAllEqualParts(t *testing.T) {
-	listed := ScopeOf(procedureA).parts(&Territory{})[0]
+	listed := ScopeOf(procedureA).parts(&ScopeState{})[0]
 	wanted := ScopeOf(procedureA).parts(nil)[0]
 	expect(t, "the wanted part is first", isBefore(wanted, listed), true)
 	expect(t, "the listed part is first", isBefore(listed, wanted), false)
@@ -153,17 +153,17 @@ func TestOnlyAChangeOfATenureWakesThoseThatWait(t *testing.T) {
 }
 
 func TestCheckFindsADamagedIndex(t *testing.T) {
-	for name, damage := range map[string]func(b *bench, t *Territory){
-		"an empty territory":           func(_ *bench, t *Territory) { t.tenures, t.lease = nil, nil },
-		"a lease outside of the table": func(b *bench, _ *Territory) { clear(b.leases) },
-		"a lease of another territory": func(_ *bench, t *Territory) { t.lease.territory = nil },
-		"an overlap in one direction":  func(_ *bench, t *Territory) { t.overlaps = append(t.overlaps, &Territory{}) },
+	for name, damage := range map[string]func(b *bench, t *ScopeState){
+		"an empty territory":           func(_ *bench, t *ScopeState) { t.tenures, t.lease = nil, nil },
+		"a lease outside of the table": func(b *bench, _ *ScopeState) { clear(b.leases) },
+		"a lease of another territory": func(_ *bench, t *ScopeState) { t.lease.scopeState = nil },
+		"an overlap in one direction":  func(_ *bench, t *ScopeState) { t.overlaps = append(t.overlaps, &ScopeState{}) },
 	} {
 		b := newBench(t)
 		b.win()
 		b.Renew(ours, procedureA, testLease)
-		damage(b, b.LeaseOver(procedureA))
+		damage(b, b.LeaseCovering(procedureA))
 		expect(t, "Check finds "+name, b.Check() != nil, true)
-		clear(b.territories.byElection)
+		clear(b.scopes.byElection)
 	}
 }

@@ -12,14 +12,14 @@ import (
 // answer.
 func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 	answer := &Vote{Request: *r, Ended: l.endedTerm}
-	t := l.requested(from, r)
+	t := l.findRequested(from, r)
 	if t != nil {
 		answer.Granted = l.vote(t, l.isStrict(r.Election))
 		// Forgotten leases do not matter for a holder: no other session can have got a lease while it kept its majority.
 		knowsLeases := t.Phase.Holds() || !l.mayHaveForgottenLease(r.Election)
 		// The partition policy of this router does not matter, since an edit may have reached only the router that asks.
 		answer.Binding = l.host.Exclusive(r.Election) && !l.hasRival(t, true) && !l.mayHaveVoted() && knowsLeases
-		for _, overlap := range l.overlapsOf(t.territory) {
+		for _, overlap := range l.overlapsOf(t.scopeState) {
 			l.forwardLease(from, overlap)
 			answer.Ended = max(answer.Ended, overlap.handedOverTerm())
 		}
@@ -28,10 +28,10 @@ func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 }
 
 // findRequested returns the tenure, published by the router at, for which r requests a vote, or nil.
-func (l *Ledger) requested(at *registry.Member, r *VoteRequest) *tenure {
+func (l *Ledger) findRequested(at *registry.Member, r *VoteRequest) *tenure {
 	l.updateScopes()
-	for _, territory := range l.territories.byElection[r.Election] {
-		for _, t := range territory.tenures {
+	for _, state := range l.scopes.byElection[r.Election] {
+		for _, t := range state.tenures {
 			if t.Member.ID == at.ID && t.Stamp == r.Stamp && t.Term == r.Term {
 				return t
 			}
@@ -61,14 +61,14 @@ func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	}
 	isRival := func(t *tenure) bool {
 		switch {
-		case t.Session == subject.Session || !t.Counts(strict):
+		case t.Session == subject.Session || !t.IsRelevant(strict):
 			return false
 		case t.Phase.Holds():
 			return t.Term != 0 || subject.Phase == standing.Claiming
 		}
 		return t.Phase == standing.Claiming && t.voted
 	}
-	return slices.ContainsFunc(l.overlapsOf(subject.territory), func(t *Territory) bool {
+	return slices.ContainsFunc(l.overlapsOf(subject.scopeState), func(t *ScopeState) bool {
 		return slices.ContainsFunc(t.tenures, isRival)
 	})
 }
@@ -86,7 +86,7 @@ func (l *Ledger) mayHaveVoted() bool {
 }
 
 // handedOverTerm returns the largest term among the tenures in phase HandedOver, or 0.
-func (t *Territory) handedOverTerm() (term uint64) {
+func (t *ScopeState) handedOverTerm() (term uint64) {
 	for _, other := range t.tenures {
 		if other.Phase == standing.HandedOver {
 			term = max(term, other.Term)

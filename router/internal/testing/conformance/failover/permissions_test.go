@@ -192,7 +192,7 @@ func TestProblemNamesTheRoleOfABarredInstance(t *testing.T) {
 		f.logIn(1, "plugin", "plugin-0").register("svc.hook")
 		time.Sleep(time.Second)
 		state := f.state(2)
-		found := view.JudgeService(&v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Invoke: v1alpha1.InvokeFirst}}, &state)
+		found := view.EvaluateService(&v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Invoke: v1alpha1.InvokeFirst}}, &state)
 		if len(found) != 1 || found[0].Reason != view.NoUsableCallee || !strings.Contains(found[0].Text, `the role "plugin"`) {
 			t.Errorf("the problems are %+v", found)
 		}

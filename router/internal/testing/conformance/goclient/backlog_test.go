@@ -82,7 +82,7 @@ func (w *backlogWorld) expect(pattern string) {
 			lines = append(lines, fmt.Sprintf("problem %s: %s", p.Reason, p.Text))
 		}
 	}
-	for _, p := range view.ReadingNotices(merged.Readings, time.Now()) {
+	for _, p := range view.JobProgressNotices(merged.Jobs, time.Now()) {
 		lines = append(lines, fmt.Sprintf("notice %s: %s", p.Reason, p.Text))
 	}
 	if got := strings.Join(lines, "\n"); !regexp.MustCompile("^" + pattern + "$").MatchString(got) {

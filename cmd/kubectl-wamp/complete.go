@@ -8,9 +8,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
 // completeWith connects to Kubernetes and returns the names from find as shell completions. It offers nothing if it cannot
@@ -20,9 +20,9 @@ func (p *plugin) completeWith(cmd *cobra.Command, find func(context.Context, *ku
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveError
 	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), verbs.CompletionTimeout)
+	ctx, cancel := context.WithTimeout(cmd.Context(), clientcmd.CompletionTimeout)
 	defer cancel()
-	return verbs.Completions(find(ctx, s))
+	return clientcmd.Completions(find(ctx, s))
 }
 
 func (p *plugin) completeClusters(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {

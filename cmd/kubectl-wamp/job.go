@@ -16,7 +16,7 @@ import (
 	random "k8s.io/apimachinery/pkg/util/rand"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 )
 
 const (
@@ -131,7 +131,7 @@ func (s *kubeSession) followJob(cmd *cobra.Command, job *batchv1.Job) error {
 	if err != nil {
 		return err
 	}
-	relay, seen := verbs.NewRelay(cmd, output), 0
+	relay, seen := clientcmd.NewRelay(cmd, output), 0
 	why := ""
 	for ctx.Err() == nil {
 		text, err := s.logs(ctx, job.Namespace, pod, &corev1.PodLogOptions{Container: benchContainer, Follow: true})
@@ -161,7 +161,7 @@ func (s *kubeSession) followJob(cmd *cobra.Command, job *batchv1.Job) error {
 }
 
 // relayNewLines passes the lines of text to relay, skipping the first seen lines. It returns the new number of lines seen.
-func relayNewLines(text io.Reader, relay *verbs.Relay, seen int) int {
+func relayNewLines(text io.Reader, relay *clientcmd.Relay, seen int) int {
 	lines := bufio.NewReader(text)
 	for n := 0; ; n++ {
 		line, err := lines.ReadString('\n')

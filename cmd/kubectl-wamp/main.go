@@ -19,7 +19,7 @@ import (
 	"k8s.io/klog/v2"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 )
 
 // completer is the name of the executable that kubectl runs for this plugin's shell completions. Users install it as a link
@@ -33,7 +33,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	root := command(&plugin{connect: connect})
-	root.SetArgs(verbs.AllowNegativeNumbers(root, os.Args[1:]))
+	root.SetArgs(clientcmd.AllowNegativeNumbers(root, os.Args[1:]))
 	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == completer {
 		root.SetArgs(append([]string{"__complete"}, os.Args[1:]...))
 	}
@@ -51,11 +51,11 @@ func errorTextAndCode(cmd *cobra.Command, err error) (string, int) {
 		return errorWithAdvice(err), 1
 	}
 	var status apierrors.APIStatus
-	var unreachable *verbs.UnreachableError
+	var unreachable *clientcmd.UnreachableError
 	switch {
 	case errors.As(err, &unreachable), errors.Is(err, context.DeadlineExceeded):
 	case errors.As(err, &status), meta.IsNoMatchError(err), isNetworkError(err): // an error of the API server, not of a router
-		return errorWithAdvice(err), verbs.ExitUnreachable
+		return errorWithAdvice(err), clientcmd.ExitUnreachable
 	}
-	return verbs.FormatError(err), verbs.ExitCode(err)
+	return clientcmd.FormatError(err), clientcmd.ExitCode(err)
 }

@@ -19,8 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/tunnel"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
@@ -30,7 +30,7 @@ import (
 // procedures and top, the plugin has its own commands, which read the routers' admin ports.
 func realmCommands(p *plugin) []*cobra.Command {
 	e := &realmConnector{plugin: p}
-	all := verbs.Commands("kubectl wamp", &verbs.LeadingArg{Placeholder: "CLUSTER", Example: "demo", Complete: p.completeClusters}, e.connect,
+	all := clientcmd.Commands("kubectl wamp", &clientcmd.LeadingArg{Placeholder: "CLUSTER", Example: "demo", Complete: p.completeClusters}, e.connect,
 		"call", "register", "publish", "subscribe", "rebalance", "switchover", "bench")
 	for _, cmd := range all {
 		cmd.GroupID = realmGroup
@@ -45,7 +45,7 @@ It connects to a router through the API server. Without --authid it joins anonym
 			cmd.ValidArgsFunction = p.completeURIs
 		case "switchover":
 			cmd.ValidArgsFunction = p.completeURIs
-			verbs.CompleteFlagWith(cmd, "service", p.completeServices)
+			clientcmd.CompleteFlagWith(cmd, "service", p.completeServices)
 		case "bench":
 			cmd.ValidArgsFunction = p.completeURIs
 			addJobFlags(cmd, e)
@@ -114,7 +114,7 @@ func (e *realmConnector) resolve(cmd *cobra.Command) (*realmAccess, error) {
 		}
 	}
 	if d.ready == 0 {
-		return nil, &verbs.UnreachableError{Err: fmt.Errorf("WampCluster %s has no ready routers: see kubectl wamp status %s", name.Name, name.Name)}
+		return nil, &clientcmd.UnreachableError{Err: fmt.Errorf("WampCluster %s has no ready routers: see kubectl wamp status %s", name.Name, name.Name)}
 	}
 	realm, err := d.realm(cmd.Context(), name)
 	if err != nil {

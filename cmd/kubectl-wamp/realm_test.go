@@ -32,8 +32,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/cmd/kubectl-wamp/internal/kube"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 	"github.com/wamp-operator/wamp-operator/router"
@@ -375,7 +375,7 @@ func (c *cluster) logs(ctx context.Context, _, _ string, _ *corev1.PodLogOptions
 	}
 	root := &cobra.Command{Use: "wamp-router", SilenceErrors: true, SilenceUsage: true}
 	var at connection.Target
-	root.AddCommand(verbs.Commands("wamp-router", nil, func(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Client, error) {
+	root.AddCommand(clientcmd.Commands("wamp-router", nil, func(cmd *cobra.Command, change func(*wamp.Config)) (*wamp.Client, error) {
 		cfg, err := at.Config(func() (string, error) { return "", errors.New("no secret") })
 		if err != nil {
 			return nil, err

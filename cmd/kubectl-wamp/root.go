@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/build"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 )
 
 // version is set by the build with -ldflags "-X main.version=…".
@@ -53,7 +53,7 @@ CLUSTER-admin.`,
 		cmd.GroupID = clusterGroup
 		root.AddCommand(cmd)
 	}
-	verbs.ShowUsage(root)
+	clientcmd.ShowUsage(root)
 	return root
 }
 

@@ -7,14 +7,14 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 )
 
 // The WampProcedure subtract is not Ready.
 func TestStatusCheck(t *testing.T) {
 	for _, line := range []string{"status --check", "status demo --check -o json", "status -A --check"} {
 		out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Fields(line)...)
-		if !errors.Is(err, verbs.ErrNeedsAttention) || !strings.Contains(out, "demo") {
+		if !errors.Is(err, clientcmd.ErrNeedsAttention) || !strings.Contains(out, "demo") {
 			t.Errorf("%s: %v\n%s", line, err, out)
 		}
 	}

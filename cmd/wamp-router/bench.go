@@ -3,8 +3,8 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
@@ -13,7 +13,7 @@ import (
 func benchCommand() *cobra.Command {
 	var flagged connection.Target
 	secret := ""
-	cmd := verbs.Commands("wamp-router", nil, func(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error) {
+	cmd := clientcmd.Commands("wamp-router", nil, func(cmd *cobra.Command, change func(*client.Config)) (*client.Client, error) {
 		at := flagged.WithDefaults(connection.Target{Addresses: []string{connection.DefaultAddress}, Realm: connection.DefaultRealm})
 		cfg, err := at.Config(func() (_ string, err error) {
 			if secret == "" {

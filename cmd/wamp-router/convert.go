@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/router/config/convert"
 )
 
@@ -74,7 +74,7 @@ func readConfiguration(ctx context.Context, path string, in io.Reader) (name str
 		}
 		in = file
 	}
-	content, err = verbs.Interruptible(ctx, func() ([]byte, error) { return io.ReadAll(io.LimitReader(in, maxConfiguration+1)) })
+	content, err = clientcmd.Interruptible(ctx, func() ([]byte, error) { return io.ReadAll(io.LimitReader(in, maxConfiguration+1)) })
 	if err == nil && len(content) > maxConfiguration {
 		err = fmt.Errorf("%s has more than %d MiB", name, maxConfiguration>>20)
 	}

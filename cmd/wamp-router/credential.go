@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
@@ -175,7 +175,7 @@ func readPassword(cmd *cobra.Command) (string, error) {
 	if connection.StdinIsTerminal(cmd) {
 		return connection.Prompt(cmd, "Password: ")
 	}
-	line, err := verbs.Interruptible(cmd.Context(), func() (string, error) { return bufio.NewReader(cmd.InOrStdin()).ReadString('\n') })
+	line, err := clientcmd.Interruptible(cmd.Context(), func() (string, error) { return bufio.NewReader(cmd.InOrStdin()).ReadString('\n') })
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("reading the password: %w", err)
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/build"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
 // version is set by the build with -ldflags "-X main.version=…".
@@ -86,8 +86,8 @@ type logFlags struct {
 func (f *logFlags) add(cmd *cobra.Command) {
 	cmd.PersistentFlags().StringVar(&f.level, "log-level", "", "minimum log level: debug, info, warn or error (default $WAMP_LOG_LEVEL, else info; for dev: warn)")
 	cmd.PersistentFlags().StringVar(&f.format, "log-format", "", "text or json (default $WAMP_LOG_FORMAT, else text)")
-	verbs.CompleteFlag(cmd, "log-level", "debug", "info", "warn", "error")
-	verbs.CompleteFlag(cmd, "log-format", "text", "json")
+	clientcmd.CompleteFlag(cmd, "log-level", "debug", "info", "warn", "error")
+	clientcmd.CompleteFlag(cmd, "log-format", "text", "json")
 }
 
 // logger returns the logger of a command that runs routers. From then on, standard error goes through f.out.

@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -43,7 +43,7 @@ func (p *globalOptions) readClusterWith(cmd *cobra.Command, selection view.Selec
 	c, readers, err := all.ReadCluster(cmd.Context(), selection)
 	if err != nil {
 		all.Close()
-		return nil, nil, &verbs.UnreachableError{Err: err}
+		return nil, nil, &clientcmd.UnreachableError{Err: err}
 	}
 	return c, readers, nil
 }
@@ -98,7 +98,7 @@ func eventsCommand(p *globalOptions) *cobra.Command {
 			defer all.Close()
 			_, readers, err := all.Discover(cmd.Context())
 			if err != nil {
-				return &verbs.UnreachableError{Err: err}
+				return &clientcmd.UnreachableError{Err: err}
 			}
 			return events.Print(cmd, readers, p.fromFlags.Realm, strings.Join(args, ""), time.Now())
 		},
@@ -152,7 +152,7 @@ func callsCommand(p *globalOptions) *cobra.Command {
 			defer all.Close()
 			_, readers, err := all.Discover(cmd.Context())
 			if err != nil {
-				return &verbs.UnreachableError{Err: err}
+				return &clientcmd.UnreachableError{Err: err}
 			}
 			return calls.Print(cmd, readers, p.fromFlags.Realm, strings.Join(args, ""), time.Now())
 		},

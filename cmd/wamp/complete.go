@@ -5,22 +5,22 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
 // addCompletions adds the shell completions that read names of realms, procedures and services from the admin ports.
 func (p *globalOptions) addCompletions(root *cobra.Command) {
-	verbs.CompleteFlagWith(root, "realm", p.completeFromRouters(realmNames))
+	clientcmd.CompleteFlagWith(root, "realm", p.completeFromRouters(realmNames))
 	for _, cmd := range root.Commands() {
 		switch cmd.Name() {
 		case "callees", "events":
-			cmd.ValidArgsFunction = verbs.FirstArgument(p.completeFromRouters(procedureNames, serviceNames))
+			cmd.ValidArgsFunction = clientcmd.FirstArgument(p.completeFromRouters(procedureNames, serviceNames))
 		case "calls", "top":
-			cmd.ValidArgsFunction = verbs.FirstArgument(p.completeFromRouters(procedureNames))
+			cmd.ValidArgsFunction = clientcmd.FirstArgument(p.completeFromRouters(procedureNames))
 		case "switchover":
-			verbs.CompleteFlagWith(cmd, "service", p.completeFromRouters(serviceNames))
+			clientcmd.CompleteFlagWith(cmd, "service", p.completeFromRouters(serviceNames))
 		}
 	}
 }
@@ -29,7 +29,7 @@ func (p *globalOptions) addCompletions(root *cobra.Command) {
 // from it.
 func (p *globalOptions) completeFromRouters(finders ...func(*routers.Cluster) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		ctx, cancel := context.WithTimeout(cmd.Context(), verbs.CompletionTimeout)
+		ctx, cancel := context.WithTimeout(cmd.Context(), clientcmd.CompletionTimeout)
 		defer cancel()
 		cmd.SetContext(ctx)
 		c, readers, err := p.readClusterWith(cmd, routers.Suggestions(word))
@@ -41,7 +41,7 @@ func (p *globalOptions) completeFromRouters(finders ...func(*routers.Cluster) []
 		for _, find := range finders {
 			names = append(names, find(c)...)
 		}
-		return verbs.Completions(names)
+		return clientcmd.Completions(names)
 	}
 }
 

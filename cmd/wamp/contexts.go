@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/internal/redact"
 )
 
@@ -182,7 +182,7 @@ file that only you may read.`,
   wamp context set shop --address wss://shop.example/ws --realm shop --method scram --authid alice
   wamp context set shop --method ticket --authid alice < ticket`,
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: verbs.FirstArgument(completeContexts),
+		ValidArgsFunction: clientcmd.FirstArgument(completeContexts),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := args[0]
 			if !validName.MatchString(name) {
@@ -296,7 +296,7 @@ func managedSecretPath(name string) (string, error) {
 
 func useCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "use NAME", Short: "Make a context the current one", Args: cobra.ExactArgs(1), ValidArgsFunction: verbs.FirstArgument(completeContexts),
+		Use: "use NAME", Short: "Make a context the current one", Args: cobra.ExactArgs(1), ValidArgsFunction: clientcmd.FirstArgument(completeContexts),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return updateContexts(cmd, args[0], func(saved *contexts) error {
 				saved.Current = args[0]
@@ -308,7 +308,7 @@ func useCommand() *cobra.Command {
 
 func removeCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME", Short: "Delete a context and its secret", Args: cobra.ExactArgs(1), ValidArgsFunction: verbs.FirstArgument(completeContexts),
+		Use: "remove NAME", Short: "Delete a context and its secret", Args: cobra.ExactArgs(1), ValidArgsFunction: clientcmd.FirstArgument(completeContexts),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return updateContexts(cmd, args[0], func(saved *contexts) error {
 				if saved.Current == args[0] {
@@ -381,5 +381,5 @@ func completeContexts(_ *cobra.Command, _ []string, _ string) ([]cobra.Completio
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return verbs.Completions(slices.Collect(maps.Keys(saved.Contexts)))
+	return clientcmd.Completions(slices.Collect(maps.Keys(saved.Contexts)))
 }

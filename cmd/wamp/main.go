@@ -11,7 +11,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 )
 
 func main() { os.Exit(run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) }
@@ -20,13 +20,13 @@ func run(args []string, in io.Reader, out, errors io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	root := command()
-	root.SetArgs(verbs.AllowNegativeNumbers(root, args))
+	root.SetArgs(clientcmd.AllowNegativeNumbers(root, args))
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errors)
 	err := root.ExecuteContext(ctx)
 	if err != nil && ctx.Err() == nil {
-		fmt.Fprintln(errors, "wamp:", verbs.FormatError(err))
+		fmt.Fprintln(errors, "wamp:", clientcmd.FormatError(err))
 	}
-	return verbs.ExitCode(err)
+	return clientcmd.ExitCode(err)
 }

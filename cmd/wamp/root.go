@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/build"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 )
 
 // version is set by the build with -ldflags "-X main.version=…".
@@ -43,7 +43,7 @@ connection was lost during a call, which may have run, 4 timeout.`,
 	root.SetVersionTemplate("{{.Version}}\n")
 	p := &globalOptions{}
 	p.flags(root)
-	verbs.Add(root, "wamp", p.connect, p.watchCalls)
+	clientcmd.Add(root, "wamp", p.connect, p.watchCalls)
 	p.addTopFlags(root)
 	root.AddCommand(statusCommand(p), eventsCommand(p), calleesCommand(p), callsCommand(p), uiCommand(p))
 	p.addCompletions(root)
@@ -54,6 +54,6 @@ connection was lost during a call, which may have run, 4 timeout.`,
 			return err
 		},
 	})
-	verbs.ShowUsage(root)
+	clientcmd.ShowUsage(root)
 	return root
 }

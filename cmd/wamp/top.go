@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -35,7 +35,7 @@ func (p *globalOptions) addTopFlags(root *cobra.Command) {
 }
 
 // watchCalls implements clientcmd.WatchCalls.
-func (p *globalOptions) watchCalls(cmd *cobra.Command, uri string) (verbs.CallWatch, error) {
+func (p *globalOptions) watchCalls(cmd *cobra.Command, uri string) (clientcmd.CallWatch, error) {
 	match, err := p.pattern.Match()
 	if err != nil {
 		return nil, err
@@ -77,7 +77,7 @@ func (w *callWatch) sample(ctx context.Context) *render.Top {
 }
 
 // Next implements clientcmd.CallWatch.
-func (w *callWatch) Next(ctx context.Context) verbs.Table {
+func (w *callWatch) Next(ctx context.Context) clientcmd.Table {
 	top := w.sample(ctx)
 	if w.procedure != nil {
 		top.NameInstances(w.Callees(ctx, w.cluster, *w.procedure))

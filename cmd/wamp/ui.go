@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/inspect"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
@@ -37,7 +37,7 @@ sees what you see. Ctrl-C ends it.`,
 			defer all.Close()
 			source := &pageSource{routers: all, cmd: cmd}
 			if _, err := source.Look(cmd.Context()); err != nil {
-				return &verbs.UnreachableError{Err: err}
+				return &clientcmd.UnreachableError{Err: err}
 			}
 			return page.Serve(cmd, source)
 		},

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/internal/bom"
 	"github.com/wamp-operator/wamp-operator/internal/redact"
 	"github.com/wamp-operator/wamp-operator/internal/reread"
@@ -62,7 +62,7 @@ func (p *Target) Flags(cmd *cobra.Command) {
 	f.StringVar(&p.ServerName, "server-name", "", "name in the router's certificate, if it differs from the address")
 	f.StringVar(&p.Serialization, "serialization", "", "json, msgpack or cbor (default msgpack)")
 	f.BoolVar(&p.Spread, "spread", false, "try the addresses in a random order, and do not wait for a slow one")
-	verbs.CompleteFlag(cmd, "serialization", "json", "msgpack", "cbor")
+	clientcmd.CompleteFlag(cmd, "serialization", "json", "msgpack", "cbor")
 	p.LoginFlags(cmd)
 }
 
@@ -74,7 +74,7 @@ func (p *Target) LoginFlags(cmd *cobra.Command) {
 	f.StringVar(&p.SecretFile, "secret-file", "", "file with the ticket, secret, password or private key; if unset, the terminal prompts for it")
 	f.StringVar(&p.CertFile, "cert-file", "", "client certificate")
 	f.StringVar(&p.KeyFile, "key-file", "", "private key of the client certificate")
-	verbs.CompleteFlag(cmd, "method", Methods...)
+	clientcmd.CompleteFlag(cmd, "method", Methods...)
 }
 
 // WithDefaults returns a copy of p in which each unset field is filled in from the argument.
@@ -143,7 +143,7 @@ func Dial(cmd *cobra.Command, cfg client.Config) (*client.Client, error) {
 	defer cancel()
 	c, err := client.Dial(ctx, cfg)
 	if err != nil {
-		return nil, &verbs.UnreachableError{Err: err}
+		return nil, &clientcmd.UnreachableError{Err: err}
 	}
 	return c, nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/internal/bom"
 	"github.com/wamp-operator/wamp-operator/internal/reread"
 )
@@ -62,7 +62,7 @@ func Prompt(cmd *cobra.Command, prompt string) (string, error) {
 	}
 	defer func() { _ = term.Restore(fd, state) }() // an interrupted read leaves echo off
 	fmt.Fprint(cmd.ErrOrStderr(), prompt)
-	secret, err := verbs.Interruptible(cmd.Context(), func() ([]byte, error) { return term.ReadPassword(fd) })
+	secret, err := clientcmd.Interruptible(cmd.Context(), func() ([]byte, error) { return term.ReadPassword(fd) })
 	fmt.Fprintln(cmd.ErrOrStderr())
 	if err != nil {
 		return "", fmt.Errorf("reading the secret: %w", err)
@@ -75,7 +75,7 @@ func Prompt(cmd *cobra.Command, prompt string) (string, error) {
 
 // FirstLine reads a secret from the first line of standard input.
 func FirstLine(cmd *cobra.Command) (string, error) {
-	line, err := verbs.Interruptible(cmd.Context(), func() (string, error) { return bufio.NewReader(cmd.InOrStdin()).ReadString('\n') })
+	line, err := clientcmd.Interruptible(cmd.Context(), func() (string, error) { return bufio.NewReader(cmd.InOrStdin()).ReadString('\n') })
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("reading the secret: %w", err)
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
 // Check is the value of the "status" command's flag --check.
@@ -30,7 +30,7 @@ func (c *Check) Err(all ...*render.Status) error {
 	case len(names) == 0:
 		return nil
 	case len(all) == 1:
-		return verbs.ErrNeedsAttention
+		return clientcmd.ErrNeedsAttention
 	}
-	return fmt.Errorf("%s: %w", strings.Join(names, ", "), verbs.ErrNeedsAttention)
+	return fmt.Errorf("%s: %w", strings.Join(names, ", "), clientcmd.ErrNeedsAttention)
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/printable"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 )
 
 // Output is the value of the flag -o: table, text, json or yaml.
@@ -19,7 +19,7 @@ type Output string
 // Flag adds -o to a command that prints a report.
 func (o *Output) Flag(cmd *cobra.Command) {
 	cmd.Flags().StringVarP((*string)(o), "output", "o", "table", "table (or text), json or yaml")
-	verbs.CompleteFlag(cmd, "output", "table", "json", "yaml")
+	clientcmd.CompleteFlag(cmd, "output", "table", "json", "yaml")
 	check := cmd.Args
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		switch *o {

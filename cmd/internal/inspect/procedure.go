@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/render"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
-	"github.com/wamp-operator/wamp-operator/cmd/internal/verbs"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -38,7 +38,7 @@ type Pattern string
 // Flag adds --pattern to cmd.
 func (p *Pattern) Flag(cmd *cobra.Command) {
 	cmd.Flags().StringVar((*string)(p), "pattern", "", "how the URI is matched: exact, prefix or wildcard")
-	verbs.CompleteFlag(cmd, "pattern", "exact", "prefix", "wildcard")
+	clientcmd.CompleteFlag(cmd, "pattern", "exact", "prefix", "wildcard")
 }
 
 // Match validates --pattern and returns it as a match policy. An empty result selects any policy.

@@ -1,6 +1,6 @@
 // Package clientcmd implements the commands that act as a WAMP client, such as call, register, publish, subscribe, sessions
 // and bench. The program that includes them supplies the function that connects to a router.
-package verbs
+package clientcmd
 
 import (
 	"context"

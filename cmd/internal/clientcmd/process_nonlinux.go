@@ -1,6 +1,6 @@
 //go:build unix && !linux
 
-package verbs
+package clientcmd
 
 import "syscall"
 

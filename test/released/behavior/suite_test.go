@@ -58,6 +58,9 @@ func compile(t *testing.T, dir string) *suite {
 		if bytes.Contains(out, []byte("existing contents have changed since last read")) {
 			continue // a parallel suite of the same module has updated go.mod first
 		}
+		if s.mapNames(t, string(out)) {
+			continue
+		}
 		before := len(s.leftOut)
 		for _, found := range compileError.FindAllStringSubmatch(string(out), -1) {
 			s.leaveOut(found[1], strings.TrimSpace(found[0]))

@@ -27,6 +27,7 @@ var supportPackages = []string{"suite", "routertest", "wamptest", "memnet", "ser
 var renamed = map[string]string{
 	"cmd/internal/place":            "cmd/internal/connection",
 	"cmd/internal/report":           "cmd/internal/render",
+	"cmd/internal/verbs":            "cmd/internal/clientcmd",
 	"router/internal/base/namehash": "router/cluster/internal/namehash",
 }
 

@@ -7,10 +7,10 @@ export type Match = 'exact' | 'prefix' | 'wildcard';
 export type Policy = 'single' | 'first' | 'last' | 'roundrobin' | 'random';
 /** Keyword arguments, or the details of a message. */
 export type Kwargs = Record<string, any>;
-/** What the realm has verified about a client, such as its tenant. */
+/** The facts that the realm has verified about a client, such as its tenant. */
 export type Attributes = Readonly<Record<string, string | undefined>>;
 
-/** Where a Service writes its log. `console` fits. */
+/** The destination of a Service's log, such as `console`. */
 export interface Logger {
   info(message: string): void;
   warn(message: string): void;
@@ -111,13 +111,13 @@ export interface ProcedureOptions<Args = any, Keywords = any> {
 export interface SubscribeOptions {
   /** Makes the topic a pattern. The default is `exact`. */
   match?: Match;
-  /** Also delivers the events of the topic's history that were missed during a reconnect. A saved Event.position begins there. */
+  /** Also delivers the events of the topic's history that were missed during a reconnect. Pass a saved Event.position to begin there. */
   resume?: boolean | string;
   /** Called if events may be missing. It needs resume. */
   onGap?: () => unknown;
   /** Also delivers the retained events, with details.retained, when the subscription begins and after each reconnect. */
   retained?: boolean;
-  /** Called when a router begins to refuse the subscription. The Service keeps trying, and `ready` keeps waiting, until you end it. */
+  /** Called when a router begins to refuse the subscription. The Service keeps trying, and `ready` keeps waiting, until you unsubscribe. */
   onRefused?: (error: CallError) => unknown;
 }
 
@@ -134,7 +134,7 @@ export interface StopOptions {
 export interface EventsOptions {
   /** Makes the topic a pattern. The default is `exact`. */
   match?: Match;
-  /** The position to continue from. Without one, the reading begins now. */
+  /** The history position to continue from. Without one, only new events are read. */
   resume?: string | null;
   /** Called between two events if others may be missing, and before the first one of a topic without a history. */
   onGap?: () => unknown;
@@ -177,10 +177,10 @@ export interface CallOptions {
   custom?: Readonly<Record<string, string>>;
 }
 
-/** The options of `callAll`. The timeout covers all workers. Each worker's transaction hash ends in a dot and its session. */
+/** The options of `callAll`. The timeout covers all workers. Each worker's transaction hash ends in a dot and its session id. */
 export type CallAllOptions = Omit<CallOptions, 'instance'>;
 
-/** What has become of the call to one worker in `callAll`. It has either a `result` or an `error`. */
+/** The outcome of the call to one worker in `callAll`. It has either a `result` or an `error`. */
 export type Outcome<T = any> = {
   /** The worker's name. It is empty if the worker has none, and need not be unique. */
   readonly instance: string;
@@ -223,11 +223,11 @@ export interface Invocation {
   readonly procedure: string;
   /** The term in which the router delivered the call, or 0 if the procedure has none. */
   readonly term: number;
-  /** The same in each attempt of a call. */
+  /** An identifier that is the same in each attempt of a call. */
   readonly transactionHash: string | undefined;
   /** Aborted when nobody waits for the answer any more. */
   readonly signal: AbortSignal;
-  /** What the realm has verified about the caller. It is empty unless the caller is disclosed. Only a mock may lack it. */
+  /** The caller's verified attributes. It is empty unless the caller is disclosed. Only a mock may lack it. */
   readonly attributes?: Attributes;
   /** All details of the INVOCATION, such as caller_authid. */
   readonly details: Kwargs;
@@ -237,9 +237,9 @@ export interface Invocation {
 export interface Event {
   /** The topic of the publication, also if the handler has subscribed to a pattern. */
   readonly topic: string;
-  /** With resume: pass it to subscribe after a restart, to continue behind this event. */
+  /** With resume, the event's position in the history. Pass it to subscribe after a restart, to continue after this event. */
   readonly position: string | undefined;
-  /** What the realm has verified about the publisher. It is empty unless the publisher is disclosed. Only a mock may lack it. */
+  /** The publisher's verified attributes. It is empty unless the publisher is disclosed. Only a mock may lack it. */
   readonly attributes?: Attributes;
   /** All details of the EVENT, such as publisher_authid. */
   readonly details: Kwargs;
@@ -251,7 +251,7 @@ export interface ReadEvent<Args extends any[] = any, Keywords = Kwargs> extends 
   readonly args: Args;
   /** The keyword arguments. */
   readonly kwargs: Keywords;
-  /** Save it together with the event's effect, and pass it to `events` as `resume`. */
+  /** The event's position in the history. Save it together with the event's effect, and pass it to `events` as `resume`. */
   readonly position: string;
 }
 
@@ -283,7 +283,7 @@ export interface Incoming {
   readonly authid: string | undefined;
   /** The role of the caller or publisher, if the router discloses it. */
   readonly authrole: string | undefined;
-  /** What the realm has verified about the caller or publisher, if the router discloses it. */
+  /** The verified attributes of the caller or publisher, if the router discloses them. */
   readonly attributes: Attributes;
   /** All details of the INVOCATION or EVENT. */
   readonly details: Kwargs;
@@ -336,7 +336,7 @@ type ArgsSchema<Signature> = Schema<Readonly<ArgsOf<Signature>>> | undefined;
 type HandlerArgs<Signature, Check> = Extract<undefined extends Check ? Received<ArgsOf<Signature>> : ArgsOf<Signature>, any[]>;
 type Json = string | number | boolean | null | undefined | void | readonly Json[] | { readonly [key: string]: Json };
 
-/** The type in which a value arrives: a Date, for example, as a string. */
+/** The type of a value after its transfer as JSON. A Date, for example, becomes a string. */
 export type Received<Value> =
   unknown extends Value ? Value
   : Value extends Json | Uint8Array | Function ? Value
@@ -355,8 +355,8 @@ type RequestOf<Operation> = Operation extends { requestBody?: infer Message } ? 
 type ResponseOf<Operation> = Operation extends { responses: { 200: infer Message } } ? ListOf<JsonOf<Message>>[0] : unknown;
 
 /**
- * The Api of the type `operations` that openapi-typescript makes of a Service's description. Join several with &.
- * Keyword arguments are not typed.
+ * Derives an Api from the type `operations`, which openapi-typescript generates from a Service's description. Join several with &. Keyword
+ * arguments are not typed.
  */
 export type ApiOf<Operations> = {
   [Name in keyof Operations]: (...args: [RequestOf<Operations[Name]>] extends [never] ? [] : RequestOf<Operations[Name]>) =>
@@ -416,9 +416,9 @@ export class Service<out Api = any> {
   constructor(options?: ServiceOptions);
   /** The name of this instance in the status of its WampService. */
   readonly instance: string;
-  /** The fencing token of the call or job that is asking, or 0 for a procedure without terms. It throws elsewhere. */
+  /** The fencing token of the current call or job, or 0 for a procedure without terms. It throws elsewhere. */
   readonly term: number;
-  /** Autobahn's session, or null while there is none, and in a browser. What you register with it ends with it. */
+  /** Autobahn's session, or null while there is none, and in a browser. Registrations made through it end with the session. */
   readonly session: AutobahnSession | null;
   /** Whether the service has begun to stop. */
   readonly stopping: boolean;
@@ -468,7 +468,8 @@ export class Service<out Api = any> {
     handler: EventHandler<Args, Keywords, Required<Event>> & Function,
     options?: SubscribeOptions,
   ): any;
-  // An overload, so that an override need not have the parameter Keywords. Unless both are alike, a fake's parameters get no types.
+  // An overload, so that an override need not have the parameter Keywords. The two overloads must match, or the parameter types of a test
+  // fake are not inferred.
   subscribe<Args extends any[] = any, Keywords = Kwargs>(
     topic: string,
     handler: EventHandler<Args, Keywords, Required<Event>> & Function,
@@ -529,7 +530,7 @@ export class Service<out Api = any> {
  */
 export function run(services: Pick<Service, 'start' | 'stop'>[], main?: () => unknown): Promise<void>;
 
-// callAll and identityOf are no methods, because one more would break the fakes of Service, and subclasses that have the name.
+// callAll and identityOf are functions, because a new method would break test fakes of Service, and subclasses that use its name.
 
 /**
  * Calls each worker of a pool at the same time, and resolves with an Outcome for each that is registered now. It rejects with
@@ -545,7 +546,7 @@ export function callAll<T = any>(
 /** Returns the identity of the Service's current session, or undefined while there is none. */
 export function identityOf(service: Service<any>): SessionIdentity | undefined;
 
-/** What the router has given a session at its log-in. */
+/** The identity that the router has assigned to a session at log-in. */
 export interface SessionIdentity {
   /** The client's authid. */
   readonly authid: string;

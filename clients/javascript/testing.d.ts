@@ -49,7 +49,7 @@ export interface Published {
 export interface RunningJobs {
   /** The lease that the jobs have received. */
   readonly lease: Lease;
-  /** Resolves when a job reads a topic with events, so that deliver waits for that job. */
+  /** Resolves when a job reads a topic with `Service.events`, so that `deliver` waits for that job. */
   reading(topic: string): Promise<void>;
   /** Tells the jobs to return, as a switchover does, and waits for them. It rejects with the error of a job. */
   finish(): Promise<void>;
@@ -64,15 +64,15 @@ export interface TestClientOptions {
    * excludeMe: false its handlers. The steps of onSession run before the first call, stream, deliver or settle.
    */
   realistic?: boolean;
-  /** Those of the Service's own log-in. It gets an event only if eligibleAttributes and excludeAttributes admit them. */
+  /** The attributes of the Service's own log-in. It gets an event only if eligibleAttributes and excludeAttributes admit them. */
   serviceAttributes?: Record<string, string>;
 }
 
-/** Takes the place of the routers. Values are encoded and checked as for a real call. */
+/** Simulates the routers for a Service under test. Values are encoded and checked as for a real call. */
 export class TestClient {
   /** The Service must have its procedures and jobs, and must not be started. */
   constructor(service: Service<any>, options?: TestClientOptions);
-  /** What the Service has published, oldest first. */
+  /** The events that the Service has published, oldest first. */
   readonly published: Published[];
 
   /** Answers the Service's calls of a procedure. Other calls reach its own handlers, or fail with no_such_procedure. */

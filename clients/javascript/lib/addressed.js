@@ -13,13 +13,14 @@ const { abortReason, throwIfAborted } = require('./signals');
 /** @import { Losses } from './warnings' */
 /** @typedef {{instance: string, session: number}} Callee */
 
-// The key of the method of Service and TestClient that implements callAll. A name could be that of a method of a subclass.
+// The key of the method of Service and TestClient that implements callAll. It is a symbol, so that it cannot collide with a method of a
+// subclass.
 const CALL_ALL = Symbol('callAll');
-// Routers drop a transaction hash of more than 256 bytes, and each part adds a dot and a session of up to 16 digits.
+// Routers drop a transaction hash of more than 256 bytes, and callAll appends a dot and a session id of up to 16 digits.
 const MAX_HASH_OF_ALL = 256 - 17;
 
 /**
- * Performs a call that has an instance.
+ * Looks up the worker that call.instance names, calls it, and returns the result.
  * @param {Call} call
  * @param {Caller & {losses: Losses}} caller
  * @param {TraceOptions | undefined} trace
@@ -40,7 +41,7 @@ async function callInstance(call, caller, trace) {
 }
 
 /**
- * index.d.ts documents this function.
+ * Calls each worker of a pool, and returns their outcomes. See index.d.ts for the details.
  * @param {any} service a Service or a TestClient
  * @param {string} uri
  * @param {readonly any[]} args
@@ -83,7 +84,7 @@ async function callEach(call, losses, perform) {
   const callees = await listed(perform(new Call(FIND_CALLEES, [call.uri], { idempotent: true, signal }, call.timeout, losses)));
   throwIfAborted(signal);
   const parts = callees.map((callee) => ({ ...callee, part: call.partFor(callee.session, losses) }));
-  // One listener cancels all parts, because Node.js warns of a signal with many listeners.
+  // One listener cancels the calls to all workers, because Node.js warns of a signal with many listeners.
   const onAbort = () => parts.forEach(({ part }) => part.cancel(abortReason(signal)));
   signal?.addEventListener('abort', onAbort);
   try {
@@ -101,7 +102,7 @@ async function callEach(call, losses, perform) {
 }
 
 /**
- * Returns the result of a call of FIND_CALLEES. Whatever its error is, no worker was called.
+ * Awaits a call of FIND_CALLEES. It marks any CallError as notExecuted, because no worker was called.
  * @param {Promise<any>} answer
  * @returns {Promise<Callee[]>}
  */

@@ -1,10 +1,10 @@
-// The verified facts about a caller or publisher.
+// The attributes of a caller or publisher, as verified by the router.
 'use strict';
 
 const NONE = Object.freeze(Object.create(null));
 
 /**
- * Returns the attributes in a detail. They have no prototype, because an attribute may be named constructor.
+ * Copies the detail caller_attributes or publisher_attributes. The copy has no prototype, because an attribute may be named constructor.
  * @param {Record<string, string> | undefined} detail
  * @returns {Readonly<Record<string, string>>}
  */

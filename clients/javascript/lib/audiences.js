@@ -1,4 +1,4 @@
-// The options that select the subscribers of an event by their attributes, and the mistakes that would reach everybody.
+// Converts the options that select an event's subscribers by attribute, and detects mistakes that would send the event to all subscribers.
 'use strict';
 const { text } = require('./errors');
 
@@ -64,7 +64,8 @@ function admitsAttributes(options, attributes) {
 }
 
 /**
- * Warns of what looks like an audience and restricts nothing. A correct program can mean it so.
+ * Warns of subscriber filters that have no effect, because they are undefined or inside kwargs. It does not throw, since that may be
+ * intended.
  * @param {string} topic
  * @param {PublishOptions} options
  * @param {Losses} losses

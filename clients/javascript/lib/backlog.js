@@ -3,14 +3,14 @@
 const { decode } = require('./json');
 
 const DEFAULT_LIMIT = 64 << 20;
-// What an item costs besides its message, so that the number of tiny messages has a bound too.
+// The bytes added to the size of each queued message, so that the number of tiny messages is bounded too.
 const OVERHEAD = 256;
 // A decoded message can take many times the memory of its text. So only this share of the limit stays decoded.
 const DECODED_SHARE = 1 / 64;
 
 /**
- * Messages that wait for the program, each with a note of the queue's owner. It is a linked list, because shift is slow in
- * long arrays.
+ * A queue of messages that the program has not read yet, each with a note (the caller's metadata). It is a linked list, because shift is
+ * slow in long arrays.
  * @template Note
  */
 class Backlog {
@@ -44,8 +44,8 @@ class Backlog {
 
   /**
    * @param {Note} note
-   * @param {string} text the encoded message, or '' for a note without one
-   * @param {any[]} [message] the decoded one, if nobody else uses it
+   * @param {string} text the encoded message, or '' to queue only the note
+   * @param {any[]} [message] the decoded message, if no other handler shares it
    */
   push(note, text = '', message = undefined) {
     const size = text.length + OVERHEAD;

@@ -1,4 +1,4 @@
-// Makes calls, and repeats them where that is safe.
+// Makes calls, and retries them where that is safe.
 'use strict';
 const { checkOptions, checkUri, encodeArguments, isDuration, stringEntries } = require('./checks');
 const {
@@ -22,42 +22,42 @@ const { abortReason, throwIfAborted } = require('./signals');
 /** @import { Losses } from './warnings' */
 
 /**
- * What the calls of a Service share.
+ * The state that all calls of a Service share.
  * @typedef {object} Caller
  * @property {Connection} connection
  * @property {Deadlines} deadlines
  * @property {Flag} [stopping]
- * @property {Counter} requests keeps the connection open
- * @property {(uri: string, addressed: boolean) => LocalSession | undefined} localSession an attempt goes to the routers unless this
- * returns one
+ * @property {Counter} requests counts the open requests, which keep the connection open during a stop
+ * @property {(uri: string, addressed: boolean) => LocalSession | undefined} localSession returns an in-process session for the attempt, or
+ *   undefined to send it to a router
  */
 
 const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal', 'routingKey', 'discloseMe', 'instance', 'custom'];
-// WAMP leaves such names to implementations (basic profile, "Extensibility").
+// The option names that WAMP leaves to implementations (basic profile, "Extensibility").
 const CUSTOM_NAME = /^_[a-z0-9_]{3,}$/;
 const RESERVED_NAMES = ['_term', '_traceparent', '_tracestate'];
 // The procedure that lists callees. See addressed.js.
 const FIND_CALLEES = 'wamp.registration.find_callees';
-// A repeat of an addressed call would end in the same error, since a worker that returns has another session.
+// A call to a specific worker is not retried after these errors, since a worker that reconnects has a new session id.
 const FINAL_IF_ADDRESSED = [NO_SUCH_PROCEDURE, NO_AVAILABLE_CALLEE, FEATURE_NOT_SUPPORTED];
 const DEFAULT_TIMEOUT = 10_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 500;
-// A repeat with less time than this would turn a refusal into a timeout, which says less.
+// The minimum remaining milliseconds for a retry. With less, a less informative timeout would replace the router's refusal.
 const MIN_ATTEMPT = 100;
-// The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of the
-// timeout, but at most by this time.
+// The router's timeout error says whether the call was executed. To let it arrive, the local timer fires later: by a quarter of the
+// timeout, but at most by this many milliseconds.
 const MAX_GRACE = 1000;
 
 /** One call with all its attempts. */
 class Call {
-  /** Gets the RESULT of each partial result. @type {Receiver | undefined} */
+  /** Called with the RESULT message of each partial result. @type {Receiver | undefined} */
   onProgress;
-  /** Set when the caller has given the call up. */
+  /** Set when the caller has canceled the call. */
   canceled = new Flag();
-  /** What a canceled call rejects with. @type {unknown} */
+  /** The value with which a canceled call rejects. @type {unknown} */
   reason;
-  /** Is called when the caller gives the call up. @type {((reason: unknown) => void) | undefined} */
+  /** Called when the caller cancels the call. @type {((reason: unknown) => void) | undefined} */
   onCancel;
   /** The session of the only callee that may get the call. @type {number | undefined} */
   callee;
@@ -73,7 +73,7 @@ class Call {
   #backoff = FIRST_BACKOFF;
   /** The detail x_prefix of the last refusal. See hold.js. @type {unknown} */
   #prefix;
-  /** A call that has delivered a partial result is never repeated: the caller would get that result twice. */
+  /** A call that has delivered a partial result is never retried: the caller would get that result twice. */
   #progressed = false;
   /** The attempt that is under way. @type {{session: Session | LocalSession, request: Request} | undefined} */
   #open;
@@ -126,7 +126,7 @@ class Call {
     return this.callee !== undefined || this.uri === FIND_CALLEES;
   }
 
-  /** Starts the time of the call, unless it runs already. */
+  /** Sets the call's deadline from its timeout, unless the deadline is already set. */
   begin() {
     if (this.#deadline === Infinity) this.#deadline = performance.now() + this.#timeout;
   }
@@ -152,8 +152,9 @@ class Call {
   }
 
   /**
-   * Returns the result. Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure. A move is no failure, and the
-   * wait in a session that hands the call back does not count.
+   * Makes attempts until one succeeds or no retry is allowed, and returns the result. Without a timeout, retries end DEFAULT_TIMEOUT after
+   * the first failure. A move to another router is not a failure, and time spent in a session that returns the call unexecuted extends that
+   * limit.
    * @param {Caller} caller
    * @param {TraceOptions | undefined} trace
    */
@@ -166,7 +167,7 @@ class Call {
     let repeatUntil = this.#deadline;
     /** @type {CallError | undefined} */
     let failure;
-    /** The session that has handed the call back. @type {unknown} */
+    /** The moving or ended session that returned the last attempt unexecuted. @type {unknown} */
     let ending;
     const ticket = connection.line.nextTicket();
     requests.add();
@@ -215,7 +216,7 @@ class Call {
   }
 
   /**
-   * Gives the call up.
+   * Cancels the call, which then rejects with reason and is not retried.
    * @param {unknown} reason
    */
   cancel(reason) {
@@ -274,7 +275,8 @@ class Call {
    */
   #attempt(session, deadlines, trace) {
     const { abilities } = session;
-    if (this.#addressed && abilities.x_addressed_calls !== true) { // it would choose a callee itself
+    // A router without this feature would ignore the option and choose a callee itself.
+    if (this.#addressed && abilities.x_addressed_calls !== true) {
       throw new CallError(FEATURE_NOT_SUPPORTED, ['the router cannot call a certain worker: that needs wamp-router 0.10.0'], {}, true);
     }
     const remaining = this.#deadline - performance.now();
@@ -303,7 +305,8 @@ class Call {
    */
   #onAnswer(result, data, deadlines) {
     if (!result[2].progress) return;
-    if (!this.#progressed) deadlines.set(this, this.#deadline); // the router has nothing to add to a timeout now
+    // A partial result proves that the call was executed, so stop allowing extra time for the router's timeout error.
+    if (!this.#progressed) deadlines.set(this, this.#deadline);
     this.#progressed = true;
     this.onProgress?.(result, data);
   }

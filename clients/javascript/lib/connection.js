@@ -1,11 +1,11 @@
 // Keeps a session open with one of the routers.
 //
-// One session is current: it gets all new requests, and has all registrations and subscriptions. A stopping router invites
-// a session with open calls to move. That is a reconnect in which the old session stays open for the answers to its calls.
-// The successor joins first. The router answers prepare_move when the old session has no lease and only Overlap invocations, and
-// move when its calls and events have reached their receivers. New requests wait for that answer, and so keep their order.
-// The router hands back the calls that still wait for a callee. Their older tickets put them before the new requests.
-// They then wait for the preparation of the successor: see hold.js.
+// One session is current: it gets all new requests, and has all registrations and subscriptions. A stopping router invites a session with
+// open calls to move. That is a reconnect in which the old session stays open for the answers to its calls. The successor joins first. The
+// router answers prepare_move when the old session has no lease and only Overlap invocations, and move when its calls and events have
+// reached their receivers. New requests wait for that answer, and so keep their order. The router returns, unexecuted, the calls that still
+// wait for a callee. Their lower sequence numbers put them before the new requests. They then wait until the successor is set up: see
+// hold.js.
 'use strict';
 const { text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
@@ -41,18 +41,19 @@ class Connection {
   #route;
   /** The current session, or the last one. @type {Session | undefined} */
   #session;
-  /** All that have not ended: also one that is joining, a successor, and those that have moved. @type {Set<Session>} */
+  /** All sessions that have not ended, including those that are still joining or have moved. @type {Set<Session>} */
   #sessions = new Set();
   #finishing = new Flag();
   #leaving = new Flag();
   /** The last failure of each address since the last session. @type {Map<string, string>} */
   #logged = new Map();
-  /** The URIs of those failures that are refused log-ins. @type {Map<string, string>} */
+  /** Maps each address whose last attempt ended in a refused log-in to the error URI. @type {Map<string, string>} */
   #refusals = new Map();
 
   /**
    * @param {Settings} settings
-   * @param {(session: Session) => Promise<void>} serve runs in each current session, and returns when that has retired
+   * @param {(session: Session) => Promise<void>} serve runs for each session that becomes current, and returns when the session has moved
+   *   or ended
    * @param {() => void} onOffline is called when the current session has ended, or an attempt to replace it has failed
    */
   constructor(settings, serve, onOffline) {
@@ -60,7 +61,7 @@ class Connection {
     this.#serve = serve;
     this.#onOffline = onOffline;
     this.#route = new Route(settings.addresses, settings.spread);
-    // In order, a slow address is waited for, so that a later one does not overtake it.
+    // Without spread, addresses are in order of preference. A long timeout keeps a slow address from being skipped.
     const hurry = settings.spread || settings.addresses.length === 1;
     this.#firstTimeout = hurry ? settings.redialAfter : Math.max(settings.redialAfter, MAX_CONNECT_TIMEOUT);
     this.#connectTimeout = this.#firstTimeout;
@@ -71,13 +72,13 @@ class Connection {
     return this.#session?.retired.isSet ? undefined : this.#session;
   }
 
-  /** The current session, unless new requests have to wait for a sign of its router, or for its successor. */
+  /** The current session, or undefined while it is moving or its router has not answered since the page slept. */
   get usable() {
     const session = this.session;
     return session?.moving || session?.inDoubt ? undefined : session;
   }
 
-  /** The usable session, unless a new request would overtake one that waits. */
+  /** The usable session, or undefined if earlier requests are still waiting, which a new request must not overtake. */
   get atOnce() {
     return this.line.empty ? this.usable : undefined;
   }
@@ -93,7 +94,7 @@ class Connection {
     return this.session?.address ?? (addresses.length === 1 ? addresses[0] : undefined);
   }
 
-  /** The limit in the latest session. */
+  /** The message size limit of the latest session in bytes, or the configured limit before the first session. */
   get maxMessageSize() {
     return (this.#session ?? this.#settings).maxMessageSize;
   }
@@ -102,14 +103,14 @@ class Connection {
    * Returns the usable session, or undefined if there is none within the timeout.
    * @param {number} timeout
    * @param {Flag} canceled ends the wait
-   * @param {number} ticket requests get their session in the order of these
-   * @param {unknown} [ending] a session that has handed the request back
+   * @param {number} ticket waiting requests resume in the order of these numbers
+   * @param {unknown} [ending] a session that has returned the request unexecuted, and is not used again
    */
   async wait(timeout, canceled = new Flag(), ticket = this.line.nextTicket(), ending) {
     const suitable = () => (this.usable === ending ? undefined : this.usable);
     const woken = this.line.enter(ticket);
     let deadline = performance.now() + timeout;
-    if (suitable()) woken.set(); // it waits only for the requests that were woken before
+    if (suitable()) woken.set(); // a session is available, so only let the requests that were woken earlier go first
     do {
       if (this.#finishing.isSet) deadline = Math.min(deadline, performance.now() + FINISHING_TIMEOUT);
       await waitAny([woken, this.#leaving, canceled], deadline - performance.now());
@@ -158,7 +159,7 @@ class Connection {
 
   /**
    * Makes one attempt at the next address, and returns the session if it has joined.
-   * @param {Session} [predecessor] while it is open, a failure is no outage
+   * @param {Session} [predecessor] the session to replace in a move. It still works, so a failure is not reported
    */
   async #join(predecessor) {
     const address = this.#route.next();
@@ -168,7 +169,7 @@ class Connection {
     let session;
     try {
       let { headers } = this.#settings;
-      // An issuer may need longer than a connection is allowed to take.
+      // The function runs outside the connect timeout, because a token issuer may need longer.
       if (typeof headers === 'function') headers = await fetchHeaders(headers, JOIN_TIMEOUT, this.#leaving);
       if (this.#leaving.isSet) return undefined; // leave would miss a session that begins now
       session = new Session(address, headers, this.#settings, predecessor?.id);
@@ -183,7 +184,7 @@ class Connection {
       return undefined;
     }
     const silence = this.#settings.silenceTimeout ?? platform.silenceTimeout(session.abilities);
-    session.watch(silence + connecting, () => this.line.wake()); // longer on a slow line
+    session.watch(silence + connecting, () => this.line.wake()); // adding the time to connect allows for a slow network
     void renewToken(session);
     return session;
   }
@@ -203,7 +204,8 @@ class Connection {
     await waitAny([session.connected, session.ended], this.#connectTimeout);
     if (!session.connected.isSet && !session.ended.isSet) {
       session.end('no answer');
-      const longer = Math.min(1.5 * this.#connectTimeout, MAX_CONNECT_TIMEOUT); // so that a slow line connects too
+      // The timeout grows, so that a slow network can connect too.
+      const longer = Math.min(1.5 * this.#connectTimeout, MAX_CONNECT_TIMEOUT);
       this.#connectTimeout = Math.max(this.#connectTimeout, longer);
     }
     const connecting = performance.now() - began;
@@ -249,7 +251,8 @@ class Connection {
   }
 
   /**
-   * Follows an invitation to move. It returns the successor, if one has joined, and may return before the session retires.
+   * Waits until the session's router announces its stop, and then moves to another router. It returns the new session, if one has joined,
+   * and may return before the old session retires.
    * @param {Session} session
    */
   async #move(session) {
@@ -271,7 +274,7 @@ class Connection {
       await session.request(CALL, fields({}, 'wamp.session.move')).answer;
       session.retire();
     } catch {
-      // The session stays current until it ends, and the successor then takes its place.
+      // The move has failed. The session stays current until it ends, and the successor then replaces it.
       session.moving = false;
       this.line.wake();
     }

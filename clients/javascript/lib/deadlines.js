@@ -3,7 +3,7 @@
 const { MAX_DELAY } = require('./flag');
 
 class Deadlines {
-  /** By performance.now. @type {Map<{expire(): void}, number>} */
+  /** Maps each open call to its deadline, in the time of performance.now. @type {Map<{expire(): void}, number>} */
   #deadlines = new Map();
   /** When #timer fires, which is never after the first deadline. */
   #next = Infinity;

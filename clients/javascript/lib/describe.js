@@ -14,7 +14,7 @@ const ERROR = {
 
 /**
  * Returns zod's options for a conversion. By default zod refuses to describe a Date, which is a string in JSON.
- * @param {any[]} parts gets the definition of each part of the schema
+ * @param {any[]} parts collects the definition of each part of the schema
  */
 function zodOptions(parts) {
   return {
@@ -53,7 +53,7 @@ function streams(handler) {
 }
 
 /**
- * Returns the description of the exact procedures that have one result.
+ * Returns the OpenAPI document of the procedures, except patterns and streams.
  * @param {string} realm
  * @param {Iterable<ProcedureDeclaration>} procedures
  * @param {DescribeOptions} options
@@ -104,7 +104,7 @@ function operation(uri, args, kwargs, result) {
 }
 
 /**
- * Returns a tuple with optional items as one tuple for each length, because generators take each of prefixItems for required.
+ * Returns a tuple with optional items as one tuple for each length, because code generators treat all prefixItems as required.
  * @param {JsonSchema} tuple
  */
 function byLength(tuple) {
@@ -118,12 +118,12 @@ function byLength(tuple) {
 }
 
 /**
- * Returns the JSON Schema of a schema. What it refers to is added to the components.
+ * Converts a Standard Schema to JSON Schema, and adds the definitions that it references to components.
  * @param {Schema | undefined} schema
  * @param {'input' | 'output'} side
  * @param {string} name
  * @param {Record<string, JsonSchema>} components
- * @param {any[]} parts gets the definitions of a zod schema's parts
+ * @param {any[]} parts collects the definitions of a zod schema's parts
  * @returns {JsonSchema | undefined}
  */
 function convert(schema, side, name, components, parts = []) {

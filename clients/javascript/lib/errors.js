@@ -44,7 +44,7 @@ class CallError extends ApplicationError {
   }
 }
 
-/** The session ended before the answer. Unlike a URI, this class cannot come from a callee. */
+/** The session ended before the answer. A callee can send the same URI, but cannot cause this class. */
 class SessionLostError extends CallError {
   /**
    * @param {string} cause
@@ -55,7 +55,7 @@ class SessionLostError extends CallError {
   }
 }
 
-/** The function token has returned none, as in a page whose user is logged out. */
+/** The program's token function has returned no token, as in a page whose user is logged out. */
 class NoTokenError extends Error {}
 
 /** A message cannot be sent. */
@@ -69,14 +69,14 @@ class PayloadError extends Error {
     this.error = error;
   }
 
-  /** Returns the error for a call or publication with such arguments. */
+  /** Returns the error for the call or publication whose arguments cannot be sent. */
   forCaller() {
     const message = `the arguments cannot be sent: ${this.message}`;
     return this.error === INVALID_PAYLOAD ? new TypeError(message, { cause: this }) : new CallError(this.error, [message], {}, true);
   }
 
   /**
-   * Returns the text for a call with such an answer.
+   * Returns the error text for a call whose answer cannot be sent.
    * @param {string} procedure
    */
   forAnswer(procedure) {
@@ -96,7 +96,7 @@ function notConnected(cause, refusal) {
 const stopErrors = new WeakSet();
 
 /**
- * Records the error of a request that has failed during or after a stop, unless a callee gave it. It returns the error.
+ * Records the error of a request that has failed during or after a stop, unless it came from a callee. It returns the error.
  * @param {unknown} error
  */
 function duringStop(error) {

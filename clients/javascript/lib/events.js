@@ -15,14 +15,14 @@ const { handling } = require('./traces');
  * @property {string} uri
  * @property {string} match
  * @property {EventHandler<any, Kwargs, Required<Event>>} handler
- * @property {string | undefined} position where the next start of the Service resumes: behind the last event that the
- *   handler has got. It is undefined without resume
- * @property {Hook[]} [hooks] the reading of a job has none
+ * @property {string | undefined} position the history position of the last event passed to the handler, where the next start of the Service
+ *   resumes. It is undefined without resume
+ * @property {Hook[]} [hooks] undefined for the subscription of Service.events
  * @property {boolean} [retained]
- * @property {boolean} [saved] the program has given the first position, so no other handler may have the topic
+ * @property {boolean} [saved] true if it began at a saved position, so that no other handler can share the topic
  * @property {() => unknown} [onGap]
- * @property {(error: CallError) => unknown} [onRefused] gets a router's refusal of the subscription
- * @property {(position: string) => unknown} [onPosition] gets the positions that come without an event
+ * @property {(error: CallError) => unknown} [onRefused] is called with a router's refusal of the subscription
+ * @property {(position: string) => unknown} [onPosition] is called when the history position advances without an event
  * @property {() => void} [onQueued] is called for each event that will reach the handler
  * @property {() => void} [onLoss] is called when a gap notice arrives in which the router has proven a loss
  */
@@ -31,19 +31,19 @@ const { handling } = require('./traces');
 
 /** A handler that gets the events of a topic one after the other, in order. */
 class Subscription {
-  /** Behind the last event in #queue, which outlives the session. It is undefined if the subscription does not resume. */
+  /** The history position of the last queued event. The queue outlives the session. It is undefined without resume. */
   position;
-  /** Whether a router has confirmed the topic's subscription since this one began. */
+  /** Whether a router has accepted the topic's subscription since this handler was added. */
   confirmed = false;
   /** Is called once, when half of the queue is free. @type {(() => void) | undefined} */
   onRoom;
-  /** The URI that onRefused has got since the last accepted SUBSCRIBE. @type {string | undefined} */
+  /** The error URI last passed to onRefused. An accepted SUBSCRIBE resets it. @type {string | undefined} */
   refusal;
 
   #owner;
   /** @type {Backlog<Note>} */
   #queue;
-  /** Counts the events since #queue was full. While it is not 0, all are dropped, which makes them one gap. */
+  /** The number of events dropped since #queue filled up. While it is not 0, all events are dropped, so that they form a single gap. */
   #dropped = 0;
   #delivering = false;
   #closed = false;
@@ -82,7 +82,7 @@ class Subscription {
   /**
    * @param {Kwargs} details
    * @param {string} data the encoded EVENT
-   * @param {any[] | undefined} message the decoded one, if no other handler gets it
+   * @param {any[] | undefined} message the decoded EVENT, if no other handler shares it
    */
   receive(details, data, message) {
     if (this.#closed) return;
@@ -139,7 +139,7 @@ class Subscription {
     handlers.add(declaration.uri);
     while (this.#queue.length > 0) {
       await platform.nextTurn(); // a backlog must not block renewals of the lease
-      if (this.#queue.length === 0) break; // end has dropped it
+      if (this.#queue.length === 0) break; // end() has cleared the queue meanwhile
       const { note, message } = this.#queue.pop();
       if (!this.#queue.halfFull) this.#useRoom();
       declaration.position = note.position;
@@ -162,7 +162,7 @@ class Subscription {
     onRoom?.();
   }
 
-  /** @param {Note} note one without an event */
+  /** @param {Note} note a gap or a position without an event */
   async #notify({ kind, position }) {
     const { uri, onGap, onPosition } = this.declaration;
     if (kind === 'gap') await (onGap ? onGap() : this.#owner.logger.warn(`events of ${uri} may be missing`));

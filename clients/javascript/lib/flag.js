@@ -4,10 +4,10 @@
 // The longest delay of a timer, about 24.8 days. With a longer one, a timer fires at once.
 const MAX_DELAY = 2 ** 31 - 1;
 
-/** Unlike a promise in Promise.race, a Flag keeps nothing of a wait that has ended. */
+/** A boolean that waitAny can wait for. Unlike a promise in Promise.race, it retains no memory for a finished wait. */
 class Flag {
   isSet = false;
-  /** Most flags never have any. @type {Set<() => void> | undefined} */
+  /** The callbacks of pending waits. The set is created lazily, because most flags never need it. @type {Set<() => void> | undefined} */
   waiters;
 
   set() {

@@ -1,4 +1,4 @@
-// Keeps the procedures and topics of a run registered and subscribed, and runs its steps in each session.
+// Keeps the procedures and topics of a run registered and subscribed, and runs the onSession steps in each session.
 'use strict';
 const { SessionLostError, trace } = require('./errors');
 const { Subscription } = require('./events');
@@ -18,23 +18,23 @@ const FIRST_STEP_BACKOFF = 500;
 const MAX_STEP_BACKOFF = 30_000;
 
 class Handlers {
-  /** By match and URI. @type {Map<string, Procedure>} */
+  /** Maps "<match> <uri>" to the procedure. @type {Map<string, Procedure>} */
   procedures = new Map();
 
   #declared;
   #run;
   #onAnswered;
-  /** By match and URI. @type {Map<string, Topic>} */
+  /** Maps "<match> <uri>" to the topic. @type {Map<string, Topic>} */
   #topics = new Map();
-  /** Those of #topics that may need a request. All others are open in the session #checkedIn. @type {Set<Topic>} */
+  /** The topics that may need a SUBSCRIBE. All others are up to date in the session #checkedIn. @type {Set<Topic>} */
   #unchecked = new Set();
   /** @type {Session | undefined} */
   #checkedIn;
   /** @type {Map<SubscriptionDeclaration, {topic: Topic, subscription: Subscription}>} */
   #subscriptions = new Map();
-  /** True from begin to close. */
+  /** True between the calls of begin and close. */
   #serving = false;
-  /** A topic has to be opened. */
+  /** Set when a topic may need a SUBSCRIBE. */
   #changed = new Flag();
   /** The latest session in which each registration and subscription has had an answer. @type {Session | undefined} */
   #answered;
@@ -59,7 +59,7 @@ class Handlers {
   }
 
   /**
-   * Drops the events that wait, and unregisters.
+   * Drops the queued events, and unregisters the procedures.
    * @param {Session | undefined} session
    */
   async close(session) {
@@ -78,7 +78,7 @@ class Handlers {
     this.#unchecked.add(topic);
     this.#run.ready.clear();
     this.#changed.set();
-    // Sent at once, it precedes the program's next call. serve logs a refusal, and tries again.
+    // Send SUBSCRIBE now, so that it precedes the program's next call. If it is refused, serve logs that and retries.
     const session = this.#run.connection.usable;
     if (session) topic.open(session).catch(() => {});
   }
@@ -114,7 +114,7 @@ class Handlers {
   }
 
   /**
-   * Runs a step until it has succeeded in a session.
+   * Runs an onSession step, and retries it until it succeeds, the session retires or the service stops.
    * @param {Step} step
    * @param {Session} session
    */
@@ -134,7 +134,7 @@ class Handlers {
   }
 
   /**
-   * Registers and subscribes everything, and again what the router has refused or removed.
+   * Registers all procedures and subscribes to all topics, and retries any that the router refuses or revokes.
    * @param {Session} session
    * @param {Jobs | undefined} jobs
    */
@@ -144,9 +144,10 @@ class Handlers {
     let announced = false;
     /** @type {Refusals} */
     const refusals = new WeakMap();
-    if (this.#declared.steps.size + this.procedures.size + this.#topics.size === 0) session.hold.end(); // before any call meets it
+    // With nothing to set up, end the Hold before any call waits in it.
+    if (this.#declared.steps.size + this.procedures.size + this.#topics.size === 0) session.hold.end();
     while (!stopping.isSet && !session.retired.isSet) {
-      const missing = this.#missing(session); // it reads session.revoked
+      const missing = this.#missing(session); // reads session.revoked, so it must precede the clear
       session.revoked.clear();
       this.#changed.clear();
       await Promise.all(missing.map((handler) => this.#open(handler, session, refusals)));
@@ -171,8 +172,8 @@ class Handlers {
   }
 
   /**
-   * Returns the topics and procedures that need a request. It visits only the topics that have changed, unless the session
-   * is new or the router has revoked something.
+   * Returns the topics and procedures that need a SUBSCRIBE or REGISTER. It visits only the topics that have changed, unless the session is
+   * new or the router has revoked something.
    * @param {Session} session
    */
   #missing(session) {
@@ -193,8 +194,8 @@ class Handlers {
   }
 
   /**
-   * Lets the jobs ask for the lease of the first procedure that has one. They wait at a refused procedure that may have
-   * one, because a later procedure may belong to another WampService, and the job would then run in two instances.
+   * Passes the jobs the registered procedures whose lease they may request. The list ends before a refused procedure that may have a lease,
+   * because a later procedure may belong to another WampService, and the job would then run in two instances.
    * @param {Jobs} jobs
    * @param {Session} session
    * @param {Refusals} refusals

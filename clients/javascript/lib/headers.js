@@ -34,7 +34,7 @@ function copyHeaders(given) {
 function checkName(name) {
   if (name === '') throw new TypeError('headers: a name is empty');
   const invalid = name.search(NOT_IN_NAME);
-  // The rest may be a value, as in "Cookie: secret".
+  // Quote the name only up to the invalid character: the rest may be a value, as in "Cookie: secret".
   if (invalid >= 0) throw new TypeError(`headers: a name cannot begin with ${JSON.stringify(name.slice(0, invalid + 1))}`);
   if (RESERVED.test(name)) throw new TypeError(`headers: "${name}" is reserved for the WebSocket handshake`);
 }

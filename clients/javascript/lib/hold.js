@@ -1,12 +1,11 @@
-// Delays the repeats of a move until their new session is prepared.
+// Delays the calls that are retried after a move to another router, until the new session is set up.
 //
-// A callee may rely on what a session does first: its registrations, its subscriptions and the steps of onSession. So the
-// repeats wait for these. Later calls of the same procedures wait behind the repeats, unless a step makes them. All other
-// requests pass, since a step may depend on them. A call that cannot wait any longer releases itself and all earlier ones,
-// which keeps their order.
+// A callee may rely on the session's setup: its registrations, its subscriptions and the steps of onSession. So retries wait for the setup.
+// Later calls of the same procedures queue behind the retries, unless a step makes them. No other request is delayed, since a step may
+// depend on it. A call that cannot wait any longer releases itself and all earlier calls, which keeps their order.
 //
-// The repeats from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to
-// their procedure. Such a call releases the repeats and follows them: it neither waits for a step nor overtakes them.
+// The retries from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to their procedure.
+// Such a call releases the retries and follows them: it neither waits for a step nor overtakes them.
 'use strict';
 const { Flag, waitAny } = require('./flag');
 const { platform } = require('./node/index');
@@ -15,18 +14,18 @@ const MAX_HOLD = 1000;
 // A call waits at most this part of its remaining timeout.
 const MAX_SHARE = 0.25;
 
-/** The calls that wait in one session. None does before begin. */
+/** The queue of calls that wait for the setup of a new session. No call waits until begin is called. */
 class Hold {
   #until = -Infinity;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
-  /** Those of the calls that are not released, the oldest first. @type {Set<Flag>} */
+  /** One flag for each unreleased call, oldest first. @type {Set<Flag>} */
   #turns = new Set();
-  /** The number of calls that have not left wait, by URI. @type {Map<string, number>} */
+  /** Maps each URI to the number of its calls inside wait(). @type {Map<string, number>} */
   #uris = new Map();
-  /** What the URIs of each pattern among the repeats begin with. @type {Set<string>} */
+  /** The URI prefixes of the pattern registrations that the retried calls matched. @type {Set<string>} */
   #prefixes = new Set();
-  /** Has a value in the steps. It is not the storage of scope.js, so that end can disable it. */
+  /** Stores true inside onSession steps. It is separate from the storage of scope.js, so that end() can disable it. */
   #inStep = platform.createStorage();
 
   get #active() {
@@ -35,7 +34,7 @@ class Hold {
 
   begin() {
     this.#until = performance.now() + MAX_HOLD;
-    this.#timer = setTimeout(() => this.end(), MAX_HOLD); // a step may last as long as the session
+    this.#timer = setTimeout(() => this.end(), MAX_HOLD); // an onSession step may never return
   }
 
   /** Releases all calls. */
@@ -48,7 +47,8 @@ class Hold {
   }
 
   /**
-   * Runs a step so that its calls pass. It uses the storage only where that matters, because an enabled one slows all promises down.
+   * Runs an onSession step whose calls bypass the queue. It uses #inStep only while calls are delayed, because an enabled AsyncLocalStorage
+   * slows down all promises.
    * @param {() => unknown} step
    */
   runExempt(step) {
@@ -56,7 +56,7 @@ class Hold {
   }
 
   /**
-   * Reports whether a call has to wait.
+   * Reports whether a call has to wait. handedBack is true if the previous session returned it unexecuted.
    * @param {string} uri
    * @param {boolean} handedBack
    */
@@ -71,7 +71,7 @@ class Hold {
    * @param {string} uri
    * @param {number} deadline
    * @param {Flag} canceled ends the wait
-   * @param {unknown} prefix the detail x_prefix with which the router has handed the call back
+   * @param {unknown} prefix the detail x_prefix of the ERROR with which the previous router returned the call
    */
   async wait(uri, deadline, canceled, prefix) {
     if (typeof prefix === 'string') this.#prefixes.add(prefix);
@@ -86,7 +86,8 @@ class Hold {
     await waitAny([turn, canceled]);
     clearTimeout(timer);
     this.#turns.delete(turn);
-    void Promise.resolve().then(() => this.#count(uri, -1)); // right before its task goes on, so that no new call overtakes it
+    // Decrement one microtask later, just before the caller resumes, so that no new call overtakes this one.
+    void Promise.resolve().then(() => this.#count(uri, -1));
   }
 
   /**

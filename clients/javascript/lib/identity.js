@@ -1,4 +1,4 @@
-// The program's data in HELLO, and what WELCOME says of the client.
+// Handles the program's authextra for HELLO, and the client's identity from WELCOME.
 'use strict';
 const { text } = require('./errors');
 const { programFields } = require('./json');
@@ -6,9 +6,10 @@ const { programFields } = require('./json');
 /** @import { Kwargs, SessionIdentity } from '..' */
 /** @import { Losses } from './warnings' */
 
-// The key of the method of Service that returns the details of WELCOME. A name could be that of a member of a subclass.
+// The key of the method of Service that returns the details of WELCOME. It is a symbol, so that it cannot collide with a member of a
+// subclass.
 const WELCOME_DETAILS = Symbol('welcomeDetails');
-// Session replaces these entries in each HELLO.
+// The authextra keys that the package overwrites in each HELLO.
 const OWN_ENTRIES = ['instance', 'repeats_calls', 'moves', 'succeeds'];
 
 /**
@@ -32,7 +33,7 @@ function readAuthExtra(given, losses) {
 }
 
 /**
- * index.d.ts documents this function.
+ * Returns the identity of the service's current session, or undefined. See index.d.ts.
  * @param {any} service
  * @returns {SessionIdentity | undefined}
  */

@@ -3,16 +3,17 @@
 const { abortReason, throwIfAborted } = require('./signals');
 
 /**
- * Reports whether a handler's result is sent item by item. toJSON and the option returns each state that it is one value.
+ * Reports whether a handler's result is sent item by item. An async iterable other than a generator is sent as one value if it has toJSON,
+ * or the procedure has the option returns.
  *
- * So do fields with data: callers read them from a page of a library, whose iterator would fetch all further pages. Such an
- * object can also be a stream with public state, so it causes a warning.
+ * It is also one value if it has fields with data. It may be a page from a paginating library, whose iterator would fetch all further
+ * pages. Such an object can also be a stream with public state, so it causes a warning.
  *
  * Methods such as pause return their Node.js stream, so a handler may by accident return one that the program uses. To read it
  * would take items from the program, and destroy it. So it stays a value, unless the caller has asked for partial results.
  * @param {any} result
  * @param {boolean} hasSchema whether the procedure has the option returns
- * @param {boolean} takesProgress whether the caller takes partial results
+ * @param {boolean} takesProgress whether the caller has asked for partial results
  * @param {() => void} warn
  */
 function isStream(result, hasSchema, takesProgress, warn) {
@@ -34,7 +35,7 @@ function isUsed(stream) {
 }
 
 /**
- * Reports whether a field arrives as anything but {}. An empty array counts, so that an empty page arrives like the others.
+ * Reports whether a field is encoded as anything but {}. An empty array is data, so that an empty page of results is sent like a full one.
  * @param {any} field
  */
 function isData(field) {
@@ -92,12 +93,14 @@ async function* readUntilAborted(source, signal) {
       if (!done) yield value;
     }
   } finally {
-    if (!ended) release().catch(() => {}); // the call already has an error, and a release can wait for the next item
+    // Not awaited, because release can block until the next item. Its error is ignored, since the call has already failed.
+    if (!ended) release().catch(() => {});
   }
 }
 
 /**
- * Begins to read a source. The iterators of web and Node.js streams cannot release them while a read is waiting.
+ * Returns functions to read and release source. Web and Node.js streams are released directly, because their iterators cannot do that while
+ * a read is pending.
  * @param {any} source
  * @returns {{next: () => Promise<IteratorResult<any>>, release: () => Promise<unknown>}}
  */

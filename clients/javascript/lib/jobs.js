@@ -19,13 +19,14 @@ const { scopes } = require('./scope');
 
 // The share of the lease's duration that a job may use. The rest is left for it to stop.
 const USABLE = 0.9;
-const RESTART_PAUSE = 1000; // after a job has returned by itself
+const RESTART_PAUSE = 1000; // milliseconds before restarting a job that has returned by itself
 const FIRST_BACKOFF = 500;
 const MAX_BACKOFF = 30_000;
-const MOVING_BACKOFF = 2000; // the most after a long run; enough for routers to move the job of a pool
-const STABLE_RUN = 300_000; // after a longer run, earlier failures are forgotten
-const REFUSED_PAUSE = 500; // after a request for the lease has failed
-const RECALLED_PAUSE = 50; // after a grant that had to be released at once
+// The maximum backoff after a run longer than MAX_BACKOFF. It gives routers time to move a pool's job to another worker.
+const MOVING_BACKOFF = 2000;
+const STABLE_RUN = 300_000; // a run of more milliseconds than this resets the backoff
+const REFUSED_PAUSE = 500; // milliseconds to wait after a failed lease request
+const RECALLED_PAUSE = 50; // milliseconds to wait after a lease that had to be released as soon as it was granted
 
 /** A lease that this instance holds. */
 class Tenure {
@@ -40,7 +41,7 @@ class Tenure {
     const tenure = this;
     this.until = grant.until;
     this.progress = progress;
-    /** What jobs see. @type {Lease} */
+    /** The public Lease that is passed to jobs. @type {Lease} */
     this.lease = {
       term: grant.term,
       signal: this.#loss.signal,
@@ -48,7 +49,8 @@ class Tenure {
         return tenure.finish.isSet || this.lost;
       },
       get lost() {
-        return this.signal.aborted || performance.now() >= tenure.until; // the clock is right after a pause too
+        // Read the clock too, because the expiry timer is late after a pause of the process.
+        return this.signal.aborted || performance.now() >= tenure.until;
       },
       async sleep(milliseconds) {
         await waitAny([tenure.finish], milliseconds);
@@ -89,12 +91,12 @@ class Jobs {
   #session;
   /** The procedures that may have a lease. The first one names the service in requests for the lease. @type {Procedure[]} */
   #anchors = [];
-  /** The anchors that the router has refused in this round. @type {Map<Procedure, CallError>} */
+  /** Maps the procedures that were tried and have no lease to the router's error. @type {Map<Procedure, CallError>} */
   #leaseless = new Map();
   #offered = new Flag();
-  /** A job has failed since the last request, which the next one reports for the status. */
+  /** True if a job has failed since the last lease request. The next request reports that for the service's status. */
   #failed = false;
-  /** The last refusal that was logged. */
+  /** The error URI of the last logged refusal of the lease. */
   #refusal = '';
   #progress = new Progress();
 
@@ -151,7 +153,7 @@ class Jobs {
     const asking = this.#request(session, anchor);
     await waitAny([settled(asking), this.#stopping]);
     if (this.#stopping.isSet) {
-      await this.#release(session, anchor); // the grant may be under way
+      await this.#release(session, anchor); // the router may already have granted the lease
       return;
     }
     const grant = await asking;
@@ -166,7 +168,7 @@ class Jobs {
   }
 
   /**
-   * Moves a procedure without a lease to the end, and reports whether another one is yet to be tried.
+   * Moves a procedure without a lease to the end of #candidates, and reports whether an untried procedure remains.
    * @param {Procedure} anchor
    */
   #tryNext(anchor) {

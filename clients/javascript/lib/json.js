@@ -10,7 +10,7 @@ const { byteLength, fromBase64, toBase64 } = require('./node/values');
 /** @import { Kwargs } from '..' */
 
 /**
- * Is told of each value whose content JSON loses, such as NaN or a Map. It may throw to refuse the message.
+ * Is called for each value whose content JSON loses, such as NaN or a Map. It may throw to refuse the message.
  * @callback OnLoss
  * @param {string} what
  * @param {boolean} whole whether the value is a whole argument or result that becomes {}
@@ -19,13 +19,13 @@ const { byteLength, fromBase64, toBase64 } = require('./node/values');
 
 const BINARY = /^\0[A-Za-z0-9+/]*={0,2}$/;
 const MAX_DEPTH = 1000;
-// The fields of a message are at depth 1, and the arguments in them at this one.
+// The nesting depth of an argument. The fields of a message are at depth 1.
 const ARGUMENT_DEPTH = 2;
-// The most bytes of UTF-8 for one unit of a string.
+// The most UTF-8 bytes for one UTF-16 code unit.
 const MAX_BYTES_PER_UNIT = 3;
 
 /**
- * Returns values of the package as the fields of a message, each behind a comma.
+ * Encodes the package's own values, which need no conversion, as message fields, each preceded by a comma.
  * @param {...unknown} values
  */
 function fields(...values) {
@@ -33,7 +33,7 @@ function fields(...values) {
 }
 
 /**
- * Returns values of the program as the fields of a message. It throws PayloadError.
+ * Converts and encodes the program's values as message fields. It throws PayloadError.
  * @param {unknown[]} values
  * @param {OnLoss} onLoss
  * @param {number} [argsAt] the index of the arguments, which the keyword arguments follow
@@ -50,7 +50,7 @@ function programFields(values, onLoss, argsAt) {
 }
 
 /**
- * Returns the last fields of a message with arguments. It throws PayloadError.
+ * Encodes args and kwargs as the trailing fields of a message. It throws PayloadError.
  * @param {readonly unknown[]} args
  * @param {Kwargs | undefined} kwargs
  * @param {OnLoss} onLoss
@@ -79,7 +79,7 @@ function checkPayload(args, kwargs) {
  * @param {unknown} item
  */
 function itemSize(item) {
-  return byteLength(programFields([item], () => {})); // losses are reported when the array is sent
+  return byteLength(programFields([item], () => {})); // values that JSON cannot represent are reported when the array is sent
 }
 
 /**
@@ -115,8 +115,8 @@ function toJson(value, key, depth, onLoss) {
 }
 
 /**
- * Returns the value inside nested wrappers that have toJSON. A toJSON that returns `{...this}` makes them endless. Its first
- * result then counts, as in JSON.stringify.
+ * Calls toJSON repeatedly, and returns the innermost value. If the chain is endless, as with a toJSON that returns `{...this}`, it uses the
+ * first result, as JSON.stringify does.
  * @param {any} first the result of a toJSON
  * @param {string | number} key
  */

@@ -5,7 +5,7 @@ const { Procedure } = require('./procedures');
 /** @import { LocalSession } from './local' */
 /** @import { Owner, ProcedureDeclaration } from './procedures' */
 
-/** A procedure whose further calls wait. A call counts until its handler has ended, also if it is canceled. */
+/** A procedure that queues calls beyond its concurrency limit. A call is open until its handler has ended, even if it is canceled. */
 class LimitedProcedure extends Procedure {
   #free;
   /** The INVOCATION of each waiting call, oldest first. @type {Map<LocalSession, any[]>} */

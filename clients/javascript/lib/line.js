@@ -2,10 +2,10 @@
 'use strict';
 const { Flag } = require('./flag');
 
-/** A request gets a ticket when it is made, and keeps it for its repeats. */
+/** The requests that wait for a session. Each gets a sequence number when it is made, and keeps it for its retries. */
 class Line {
   #lastTicket = 0;
-  /** By ticket. @type {Map<number, Flag>} */
+  /** Maps the sequence number of each waiting request to the flag that wakes it. @type {Map<number, Flag>} */
   #waiting = new Map();
 
   get empty() {
@@ -17,7 +17,7 @@ class Line {
   }
 
   /**
-   * Returns the flag that wake sets for a request.
+   * Adds a request to the queue, and returns the flag that wake() sets for it.
    * @param {number} ticket
    */
   enter(ticket) {
@@ -27,14 +27,14 @@ class Line {
   }
 
   /**
-   * Removes a request one microtask later. Its task goes on right after that, so no new request finds the line empty too early.
+   * Removes a request one microtask later, just before its task resumes, so that no new request finds the queue empty too early.
    * @param {number} ticket
    */
   leave(ticket) {
     void Promise.resolve().then(() => this.#waiting.delete(ticket));
   }
 
-  /** Wakes the requests in the order of their tickets. */
+  /** Wakes the requests in the order of their sequence numbers. */
   wake() {
     for (const [, woken] of [...this.#waiting].sort(([a], [b]) => a - b)) woken.set();
   }

@@ -13,9 +13,9 @@ const { Request } = require('./session');
 /** @import { Procedure } from './procedures' */
 /** @import { Receiver } from './session' */
 
-/** Takes the place of Session for both sides of one call. Messages are converted as if they had passed a router. */
+/** Replaces Session for both caller and callee of an in-process call. Messages are encoded as for a router. */
 class LocalSession {
-  /** No error of the handler is a refusal. @type {Kwargs} */
+  /** With x_marks_refusals, an error of the handler is never mistaken for a router's refusal. @type {Kwargs} */
   abilities = { x_marks_refusals: true, x_addressed_calls: true };
   /** @type {Map<number, () => void>} */
   invocations = new Map();
@@ -29,7 +29,7 @@ class LocalSession {
 
   /**
    * @param {Procedure} procedure
-   * @param {Kwargs} details what a router would add to those of the INVOCATION
+   * @param {Kwargs} details the details that a router would add to the INVOCATION
    * @param {number} maxMessageSize
    */
   constructor(procedure, details, maxMessageSize) {

@@ -38,13 +38,14 @@ async function run(services, main) {
 }
 
 /**
- * Watches a main that has outlived the stop and may never end. It waits one turn, in which a main that awaits stop ends.
+ * Reports a failure of a main function that is still running after the stop, and may never end. It waits for one pass of the event loop,
+ * which lets a main that awaits stop finish.
  * @param {Promise<unknown>} program
  * @param {import('..').Logger} logger
  * @param {boolean} signaled
  */
 async function watchLateFailure(program, logger, signaled) {
-  // After run, a correct program may close what main still uses, such as a pool.
+  // Once run has returned, a correct program may close resources that main still uses. Then only a CallError sets the exit status.
   let abandoned = false;
   program.catch((error) => reportLateFailure(error, logger, !signaled && (!abandoned || error instanceof CallError)));
   await platform.nextTurn();

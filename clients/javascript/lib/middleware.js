@@ -6,7 +6,8 @@
 function ignore() {}
 
 /**
- * Resolves with what handle returns. An error stays unless a hook throws another one, because there is no result.
+ * Runs handle inside the hooks, and resolves with its result. A hook can replace an error but cannot suppress it, because there would be no
+ * result.
  * @template T
  * @param {readonly Hook[]} hooks the outermost one first
  * @param {Incoming} incoming
@@ -15,13 +16,13 @@ function ignore() {}
  */
 async function runHooks([hook, ...inner], incoming, handle) {
   if (!hook) return handle();
-  /** That of the latest call of next. @type {Promise<T | undefined> | undefined} */
+  /** The result of the latest call of next. @type {Promise<T | undefined> | undefined} */
   let outcome;
   let returned = false;
   function next() {
     outcome = returned ? Promise.reject(new Error('next was called after its hook had returned')) : runHooks(inner, incoming, handle);
     const ended = outcome.then(ignore);
-    ended.catch(ignore); // a hook that does not await it must not end the process
+    ended.catch(ignore); // avoids an unhandled rejection if the hook does not await next()
     return ended;
   }
   try {

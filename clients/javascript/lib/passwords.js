@@ -10,7 +10,7 @@ function redact(text) {
 }
 
 /**
- * Returns an invalid address without all that may be a password, since an unescaped one can have any character.
+ * Hides everything in an invalid address that may be a password, since an unescaped password can contain any character.
  * @param {string} address
  */
 function redactInvalid(address) {

@@ -1,4 +1,4 @@
-// What differs between Node.js and browsers: node/index.js and browser/index.js are the two implementations.
+// The interface for everything that differs between Node.js and browsers: node/index.js and browser/index.js are the two implementations.
 import type { AutobahnSession, Kwargs, Result, ServiceOptions } from '..';
 import type { Session } from './session';
 
@@ -14,7 +14,7 @@ export interface Login {
   authid: string | undefined;
   /** Called for each connection, because tokens are rotated. */
   authenticator(): Authenticator;
-  /** Returns the token for a renewal. Without it, the authenticator does. */
+  /** Returns the token for a renewal. If it is undefined, authenticator().sign provides the token. */
   freshToken?: (() => Promise<string>) | undefined;
 }
 
@@ -41,7 +41,7 @@ export interface Socket {
 
 export type Dial = (address: string, headers: Record<string, string>, listener: SocketListener) => Socket;
 
-/** Autobahn's session on top of the package's. */
+/** An Autobahn session that sends and receives through the package's session. */
 export interface Guest {
   readonly session: AutobahnSession;
   hasSubscription(subscription: number): boolean;
@@ -60,14 +60,14 @@ export interface Platform {
   dialer(options: ServiceOptions, environment: Environment): Dial;
   /** Like AsyncLocalStorage. In a browser, a value lasts only until the function's first await. */
   createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R; disable?(): void };
-  /** Resolves after the event loop has had a turn. */
+  /** Resolves after one pass of the event loop. */
   nextTurn(): Promise<void>;
   /** Calls a function at SIGTERM or Ctrl-C. The function that it returns is called when the services have stopped. */
   onSignal(signaled: (signal: string) => void): () => void;
   /** Sets the exit status to 1, unless the program has chosen one. */
   markFailed?(): void;
   Result: typeof Result;
-  /** Reports whether a thrown value is an error of the library below the package, with a URI and arguments. */
+  /** Reports whether a thrown value is an autobahn.Error, which has a URI and arguments. */
   isLibraryError(error: unknown): boolean;
   createGuest?(host: Session): Guest;
 }

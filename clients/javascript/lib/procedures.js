@@ -87,7 +87,7 @@ class Procedure {
   async close(session) {
     await Promise.allSettled([this.#opening?.answer]);
     if (!this.isOpen(session)) return;
-    await session.request(UNREGISTER, fields(this.#registration)).answer.catch(() => {}); // it has ended either way
+    await session.request(UNREGISTER, fields(this.#registration)).answer.catch(() => {}); // after an error, the registration is gone too
   }
 
   /**
@@ -157,7 +157,7 @@ class Procedure {
     try {
       session.send(YIELD, request, /** @type {string} */ (await runHooks(this.#hooks, incoming, handle)));
     } finally {
-      if (running > 0) session.invocations.get(request)?.(); // a hook has given up, as one with a timeout does
+      if (running > 0) session.invocations.get(request)?.(); // interrupts a handler that outlives its hook, as after a timeout
     }
   }
 
@@ -231,7 +231,8 @@ class Procedure {
 }
 
 /**
- * Reports whether an error's URI describes the handler's own call. The caller must not take it for the fate of its call.
+ * Reports whether an error is a wamp.* error from a nested call of the handler. The caller must not mistake its URI for the outcome of the
+ * outer call.
  * @param {unknown} error
  */
 function isNested(error) {
@@ -239,7 +240,7 @@ function isNested(error) {
 }
 
 /**
- * Reports whether a handler has chosen an error as its answer.
+ * Reports whether an error is a deliberate application error, which is sent to the caller with its own URI.
  * @param {any} error
  * @returns {boolean}
  */
@@ -259,7 +260,7 @@ function errorUri(error, invocation) {
 }
 
 /**
- * Sends each item as a partial result. A caller that takes none gets an array of all items, if that fits.
+ * Sends each item as a partial result. A caller without receive_progress gets an array of all items, if that fits into a message.
  * @param {Session | LocalSession} session
  * @param {number} request
  * @param {AsyncIterable<any> | Iterable<any>} items
@@ -268,7 +269,7 @@ function errorUri(error, invocation) {
  */
 async function stream(session, request, items, { details, signal }, onLoss) {
   const collected = [];
-  let size = 0; // of collected in JSON. It is an estimate, because an item can change after it was yielded
+  let size = 0; // the JSON size of collected; an estimate, because an item can change after it was yielded
   for await (const item of itemsOf(items, signal)) {
     throwIfAborted(signal);
     if (details.receive_progress) {

@@ -5,16 +5,17 @@
  * @typedef {object} Reading
  * @property {string} topic
  * @property {string} match
- * @property {string} position behind all that the job has handled
- * @property {number} waiting the events that have arrived and are not handled yet
+ * @property {string} position the history position up to which the job has handled all events
+ * @property {number} waiting the number of events that have arrived and are not handled yet
  */
 
-// Routers show a gap for this long, and the next router does not know of it.
+// The milliseconds for which a gap in the events is reported. Routers show it that long, and after a reconnect the new router has no record
+// of it.
 const GAP_REPORTED_FOR = 300_000;
-// Routers read no more, and a request for the lease must stay small.
+// The maximum entries in a report. Routers ignore further ones, and a lease request must stay small.
 const MAX_ENTRIES = 32;
 
-/** The readings of a Service, and their recent gaps. It outlives leases and sessions. */
+/** Tracks the topics that a Service's jobs read, and recent gaps in their events. It outlives leases and sessions. */
 class Progress {
   /** @type {Set<Reading>} */
   readings = new Set();
@@ -31,7 +32,7 @@ class Progress {
     this.#gaps.set(key, { topic, match, gapAt: now, lossAt: lost ? now : this.#gaps.get(key)?.lossAt });
   }
 
-  /** Returns the argument reading of a request about the lease, or undefined if there is nothing to report. */
+  /** Returns the keyword argument "reading" for a lease request, or undefined if there is nothing to report. */
   report() {
     const now = performance.now();
     /** @param {number | undefined} time */

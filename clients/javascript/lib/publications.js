@@ -1,4 +1,4 @@
-// Publishes events, and repeats those that no router has published.
+// Publishes events, and retries a publication if it is certain that no router has published it.
 'use strict';
 const { ATTRIBUTE_OPTIONS, toAttributeOptions, warnOfIgnoredAudience } = require('./audiences');
 const { DEFAULT_TIMEOUT } = require('./calls');
@@ -28,7 +28,7 @@ const list = (name, type) => ({
   accepts: (/** @type {any} */ value) => Array.isArray(value) && [...value].every((item) => typeof item === type),
 });
 
-/** The options of publish that are WAMP's, with their names there. @type {Record<string, OptionRule>} */
+/** Maps options of publish to their WAMP names and type checks. @type {Record<string, OptionRule>} */
 const WAMP_OPTIONS = {
   retain: flag('retain'),
   excludeMe: flag('exclude_me'),
@@ -51,7 +51,7 @@ function toWampOptions(topic, options, losses) {
   /** @type {Record<string, unknown>} */
   const converted = {};
   for (const option in WAMP_OPTIONS) {
-    const value = options[/** @type {keyof PublishOptions} */ (option)]; // it may be inherited
+    const value = options[/** @type {keyof PublishOptions} */ (option)]; // also finds options on the prototype
     if (value === undefined) continue;
     const { name, expected, accepts } = WAMP_OPTIONS[option];
     if (accepts(value)) {
@@ -67,7 +67,7 @@ function toWampOptions(topic, options, losses) {
   return Object.assign(converted, toAttributeOptions(options));
 }
 
-/** One event with its latest attempt. */
+/** An event to publish, with the session and request of the latest attempt to send it. */
 class Publication {
   /** @type {TraceOptions | undefined} */
   trace;
@@ -102,14 +102,14 @@ class Publication {
     const options = JSON.stringify({ acknowledge: true, ...this.options, ...this.trace });
     this.session = session;
     this.request = session.request(PUBLISH, `,${options},${JSON.stringify(this.topic)}${this.payload}`);
-    this.request.answer.catch(() => {}); // its task may await it only in a later turn
+    this.request.answer.catch(() => {}); // avoids an unhandled rejection before the publishing task awaits the answer
   }
 }
 
 /** Keeps the order of publications across sessions. */
 class Publisher {
   #connection;
-  /** In the order of their beginning. @type {Set<Publication>} */
+  /** The unfinished publications, oldest first. @type {Set<Publication>} */
   #open = new Set();
   /** The session of the latest attempt. @type {Session | undefined} */
   #session;
@@ -120,7 +120,7 @@ class Publisher {
   }
 
   /**
-   * Repeats end DEFAULT_TIMEOUT after the first failure.
+   * Sends publication until a router accepts it. Retries end DEFAULT_TIMEOUT after the first failure.
    * @param {Publication} publication
    * @param {TraceOptions | undefined} trace
    */
@@ -147,13 +147,14 @@ class Publisher {
    * @param {number} deadline
    */
   async #send(publication, deadline) {
-    if (publication.session) await waitAny([publication.session.ended], deadline - performance.now()); // it may still be closing
+    // The previous attempt's session may still be closing.
+    if (publication.session) await waitAny([publication.session.ended], deadline - performance.now());
     const session = this.#connection.atOnce ?? (await this.#connection.wait(deadline - performance.now()));
     if (!session || performance.now() >= deadline) {
       if (publication.unsent) throw notConnected(this.#connection.failure, this.#connection.refusal);
       return;
     }
-    // The first one to find a new session sends all that wait, whichever task wakes first.
+    // The first task to get a new session sends all waiting publications, which keeps their order.
     for (const waiting of session === this.#session ? [publication] : this.#open) waiting.send(session);
     this.#session = session;
   }

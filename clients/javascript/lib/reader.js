@@ -15,7 +15,7 @@ const { Flag, waitAny } = require('./flag');
  * @param {string} uri
  * @param {EventsOptions & {match: string, resume: string, onGap: () => unknown}} options
  * @param {JobScope} job
- * @param {(declaration: SubscriptionDeclaration) => () => void} follow begins a subscription, and returns what ends it
+ * @param {(declaration: SubscriptionDeclaration) => () => void} follow begins a subscription, and returns a function that ends it
  * @returns {AsyncGenerator<ReadEvent, void>}
  */
 async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follow) {
@@ -28,7 +28,8 @@ async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follo
   let refusal;
   /** @type {Item} */
   let item = {};
-  // A router names a position before the first event, unless the topic has no history. That counts as a gap.
+  // True once a position or event has arrived. A first event without a position means that the topic has no history, which is reported as a
+  // gap.
   let begun = false;
   const reading = { topic: uri, match, position: resume, waiting: 0 };
 
@@ -70,7 +71,7 @@ async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follo
     },
   });
   job.progress.readings.add(reading);
-  // This also runs if the job never asks again.
+  // Clean up here and not in finally, because the job may never resume the generator.
   void waitAny(ends).then(() => {
     job.progress.readings.delete(reading);
     unfollow();

@@ -7,7 +7,7 @@ const MAX_BACKOFF = 1000;
 class Route {
   #addresses;
   #spread;
-  /** The rest of this round of attempts. @type {string[]} */
+  /** The addresses that this round of attempts has yet to try. @type {string[]} */
   #round = [];
   /** @type {string | undefined} */
   #lost;
@@ -35,7 +35,7 @@ class Route {
   }
 
   /**
-   * Begins anew after a router is lost.
+   * Starts a new round with the initial backoff. The address lost is tried last.
    * @param {string} lost
    */
   restart(lost) {

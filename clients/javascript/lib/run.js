@@ -1,4 +1,4 @@
-// The time from one start of a Service to its stop.
+// Runs a Service from one start to its stop.
 'use strict';
 const { callEach, callInstance } = require('./addressed');
 const { Connection } = require('./connection');
@@ -22,10 +22,10 @@ const { sending } = require('./traces');
 /** @import { Publication } from './publications' */
 /** @import { Settings } from './settings' */
 
-/** @typedef {{run: () => unknown}} Step what onSession has added */
+/** @typedef {{run: () => unknown}} Step a function added with onSession */
 
 /**
- * What each run of a Service serves.
+ * The handlers, jobs and hooks declared on a Service, which all its runs share.
  * @typedef {object} Declarations
  * @property {Map<string, ProcedureDeclaration>} procedures by match and URI
  * @property {Set<SubscriptionDeclaration>} subscriptions
@@ -36,7 +36,7 @@ const { sending } = require('./traces');
 
 // A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
 const STOPPED_PAUSE = 100;
-// A run waits this long for the session of the one before to end. An open stream can keep that session for ever.
+// After a restart, the milliseconds to wait for the previous run's session to end. An open stream can keep that session open forever.
 const RESTART_PATIENCE = 2000;
 
 /** @returns {Declarations} */
@@ -44,7 +44,7 @@ function noDeclarations() {
   return { procedures: new Map(), subscriptions: new Set(), steps: new Set(), jobs: [], hooks: [] };
 }
 
-/** A Service has a new Run for each start. */
+/** The connection, handlers and jobs of a started Service. Each start uses a new Run. */
 class Run {
   ready = new Flag();
   stopping = new Flag();
@@ -67,9 +67,9 @@ class Run {
   #jobs;
   /** The run that was still stopping when this one started, until this one connects. @type {Run | undefined} */
   #previous;
-  /** The same run, until it has stopped. @type {Run | undefined} */
+  /** The run that was still stopping when this one started, until it has stopped. @type {Run | undefined} */
   #unfinished;
-  /** Set by a stop, also if there are no jobs. */
+  /** True once a stop has finished waiting for the jobs, if any. */
   #jobsReturned = false;
   /** True from the moment at which a stopping service begins to unregister. */
   #unregistered = false;
@@ -94,7 +94,7 @@ class Run {
   }
 
   /**
-   * The run that answers for the Service: an earlier one while its handlers or jobs may need calls to finish.
+   * The run that performs the Service's requests: this run, or an earlier one whose handlers or jobs may need calls to finish.
    * @returns {Run}
    */
   get current() {
@@ -143,8 +143,8 @@ class Run {
   }
 
   /**
-   * Subscribes for a job, and returns the function that ends the subscription. It has a session of its own: routers send
-   * no session its own events, and only one position for each topic.
+   * Subscribes for a job, and returns the function that ends the subscription. It opens a separate session, because a session does not
+   * receive its own events, and has only one history position for each topic.
    * @param {SubscriptionDeclaration} declaration
    * @returns {() => void}
    */
@@ -170,7 +170,7 @@ class Run {
   }
 
   /**
-   * Calls each worker. The list and the parts are one open request, so a stopping service finishes them all.
+   * Calls each worker. The look-up and the calls are one open request, so a stopping service finishes them all.
    * @param {Call} call
    */
   async callAll(call) {
@@ -248,7 +248,7 @@ class Run {
     return this.handlers.busy ? `the handlers of ${this.handlers.uris.join(', ')}` : '';
   }
 
-  /** Serves on until a standby has taken over. Without one, the router answers at once. */
+  /** Asks the router for a handover, and waits until a standby is active. Without a standby, the router answers at once. */
   async #handOver() {
     const session = this.connection.session;
     if (!session?.callees.size || session.abilities.roles.dealer?.features?.service_leave !== true) return;
@@ -274,7 +274,7 @@ class Run {
     const session = this.connection.session;
     await this.#served.close(session);
     await this.handlers.idle();
-    while (session && session.invocations.size > 0) { // those that the program has registered through Autobahn
+    while (session && session.invocations.size > 0) { // invocations of procedures registered through Autobahn
       session.answered.clear();
       await waitAny([session.answered]);
     }

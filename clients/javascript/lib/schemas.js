@@ -21,7 +21,7 @@ function checkSchema(name, schema) {
 }
 
 /**
- * Returns the value that the schema makes of a value, or rejects with the error for the caller.
+ * Returns value as converted by schema, or rejects with an ArgumentError for the caller.
  * @param {string} name
  * @param {Schema | undefined} schema
  * @param {unknown} value
@@ -35,7 +35,7 @@ async function validate(name, schema, value) {
 }
 
 /**
- * Returns the result that the schema makes of a handler's, or rejects with PayloadError.
+ * Returns a handler's result as converted by schema, or rejects with PayloadError.
  * @param {Schema} schema
  * @param {unknown} value
  */

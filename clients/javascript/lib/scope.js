@@ -1,14 +1,14 @@
-// What the running code is working on. One storage serves all Services, so that a trace passes from one to another.
+// The async context of the running handler or job. One storage serves all Services, so that a trace passes from one to another.
 'use strict';
 const { platform } = require('./node/index');
 
 /**
  * @typedef {object} Scope
  * @property {object} [owner] the Run, in its procedure handlers and jobs
- * @property {number} [term] in a procedure handler or job
+ * @property {number} [term] the fencing token, in a procedure handler or job
  * @property {boolean} [inProcedure]
  * @property {JobScope} [job]
- * @property {import('./traces').TraceOptions} [trace] what calls and publications continue
+ * @property {import('./traces').TraceOptions} [trace] the trace context that calls and publications inherit
  */
 
 /**

@@ -26,7 +26,7 @@ const { Throttle } = require('./warnings');
 /** @import { Settings } from './settings' */
 
 /**
- * Lets the test client take the place of a Service's routers.
+ * Replaces a Service's Run, so that the test client can simulate the routers.
  * @type {<R extends Run>(service: Service, create: (settings: Settings, declared: Declarations) => R) =>
  *   {replacement: R, restore: () => void}}
  */
@@ -308,7 +308,7 @@ class Service {
   }
 
   /**
-   * Warns of options in the place where Autobahn has them.
+   * Warns of options passed as the fourth argument, as Autobahn expects them. This package ignores them.
    * @param {string} method
    * @param {string} uri
    * @param {unknown} misplaced
@@ -324,7 +324,7 @@ class Service {
 }
 
 /**
- * Hides a getter behind the program's own property, which a subclass may have had before the getter existed.
+ * Shadows a getter of Service with an own property, so that a subclass can store its data under the same name.
  * @param {Service} service
  * @param {string} name
  * @param {unknown} value

@@ -24,7 +24,7 @@ const NO_SUBSCRIPTION = 2 ** 53;
 // A stopping router sends this event with the id NO_SUBSCRIPTION.
 const STOP_NOTICE = 'wamp.session.on_stop';
 
-// These include the features of Autobahn, which a program can use through service.session.
+// The roles announced in HELLO. They include the features of Autobahn, which a program can use through service.session.
 const ROLES = {
   caller: { features: { caller_identification: true, call_canceling: true, progressive_call_results: true, x_ordered_repeats: true } },
   callee: {
@@ -42,7 +42,7 @@ const ROLES = {
   subscriber: { features: { publisher_identification: true, pattern_based_subscription: true, subscription_revocation: true } },
 };
 
-/** A request of the package. */
+/** A request that the package has sent to the router, with the promise of its answer. */
 class Request {
   /** @type {(message: any[]) => void} */
   resolve = () => {};
@@ -87,11 +87,11 @@ class Session {
   ended = new Flag();
   /** The session has ended, or stays open only for the answers to its calls. Nothing is registered or subscribed in it. */
   retired = new Flag();
-  /** The router stops, and has invited the session to move to another one. */
+  /** Set when the router announces that it is stopping, and asks the client to move to another router. */
   invited = new Flag();
   /** The last step of the move has begun, so the router would refuse a new request. */
   moving = false;
-  /** It begins only in the session that follows a move. */
+  /** Delays retried calls until the session is set up. It is active only in the session that follows a move. */
   hold = new Hold();
   /** The program has used this session through Autobahn. */
   shared = false;
@@ -108,9 +108,9 @@ class Session {
   signature;
   /** The details of WELCOME. @type {Kwargs} */
   abilities = {};
-  /** By registration. @type {Map<number, Receiver>} */
+  /** Maps registration ids to the receivers of their INVOCATIONs. @type {Map<number, Receiver>} */
   callees = new Map();
-  /** By subscription. @type {Map<number, Receiver>} */
+  /** Maps subscription ids to the receivers of their EVENTs. @type {Map<number, Receiver>} */
   subscribers = new Map();
   openSubscribes = new OpenSubscribes((key, subscription) => this.unsubscribe(key, subscription));
   /** For each invocation without an answer, the function that interrupts it. @type {Map<number, () => void>} */
@@ -143,7 +143,7 @@ class Session {
     this.address = address;
     this.#predecessor = predecessor;
     this.settings = settings;
-    /** WELCOME may lower it. */
+    /** The size limit for sent messages in bytes. WELCOME may lower it. */
     this.maxMessageSize = settings.maxMessageSize;
     this.#authenticator = settings.login.authenticator();
     this.#socket = settings.dial(address, headers, {
@@ -174,7 +174,7 @@ class Session {
    */
   unsubscribe(key, subscription) {
     if (this.subscribers.has(subscription) || this.guestShares(subscription) || this.openSubscribes.defer(key, subscription)) return;
-    this.request(messages.UNSUBSCRIBE, `,${subscription}`).answer.catch(() => {}); // it has ended either way
+    this.request(messages.UNSUBSCRIBE, `,${subscription}`).answer.catch(() => {}); // after an error, the subscription is gone too
   }
 
   /** The number of bytes that wait to be sent. */
@@ -187,7 +187,7 @@ class Session {
     if (this.hasJob) await this.#socket.awaitRouter?.();
   }
 
-  /** Whether the program has slept, and the router has not answered since. */
+  /** Whether the page was suspended, and the router has not answered since. */
   get inDoubt() {
     return this.#watch?.inDoubt() ?? false;
   }
@@ -256,7 +256,7 @@ class Session {
    * Sends a message, and reports false if the connection is closed. It throws PayloadError.
    * @param {number} type
    * @param {number} request
-   * @param {string} rest the fields behind the request's id
+   * @param {string} rest the encoded fields after the request id
    */
   send(type, request, rest) {
     if (!this.#socket.isOpen) return false;
@@ -266,7 +266,7 @@ class Session {
 
   /**
    * @param {number} type
-   * @param {string} rest the fields behind the request's id
+   * @param {string} rest the encoded fields after the request id
    * @param {Receiver} [onAnswer]
    */
   request(type, rest, onAnswer) {
@@ -282,7 +282,7 @@ class Session {
   }
 
   /**
-   * Gives up a call, unless it has ended. What the router still sends for it is dropped.
+   * Cancels a call, unless it has ended. Further results for the call are dropped.
    * @param {Request} request
    */
   cancel(request) {
@@ -318,8 +318,8 @@ class Session {
   }
 
   /**
-   * Stops reading while that delays nothing but streams whose readers are behind. WAMP has no flow control for one call,
-   * and the answers that renew a lease arrive on the same socket.
+   * Pauses reading from the socket while the session's only work is streams with slow readers, or resumes it. WAMP has no flow control for
+   * one call, and the answers that renew a lease arrive on the same socket.
    */
   #regulate() {
     const otherWork = this.shared || this.callees.size + this.subscribers.size > 0 || this.#requests.size > this.#behind.size;
@@ -329,7 +329,7 @@ class Session {
     this.#socket.setReading(reading);
   }
 
-  /** @param {any[]} message one without a request id */
+  /** @param {any[]} message a message without a request id */
   #write(message) {
     if (this.#socket.isOpen) this.#socket.send(JSON.stringify(message));
   }
@@ -427,9 +427,9 @@ class Session {
     if (type === ERROR) {
       request.errorDetails = message[3];
       const refused = this.#isRefusal(message[4], message[6]);
-      // Routers before 0.9.0 do not send the detail.
+      // Routers before 0.9.0 do not send x_handed_back.
       request.handedBack = refused && message[4] === UNAVAILABLE && (this.moving || message[3].x_handed_back === true);
-      const args = message[5] ?? []; // with the detail enc_algo, bytes take the place of the array
+      const args = message[5] ?? []; // with the detail enc_algo, the arguments are bytes and not an array
       request.reject(new CallError(message[4], Array.isArray(args) ? args : [args], message[6], refused));
     } else {
       request.resolve(message);
@@ -438,7 +438,7 @@ class Session {
   }
 
   /**
-   * Reports whether the router vouches that a call has reached no callee.
+   * Reports whether the router guarantees that a call has reached no callee.
    * @param {string} uri
    * @param {Kwargs | undefined} kwargs
    */
@@ -449,7 +449,7 @@ class Session {
   }
 
   /**
-   * Reports whether a GOODBYE vouches that an open request was not executed.
+   * Reports whether a GOODBYE guarantees that an open request was not executed.
    * @param {Request} request
    * @param {Kwargs} details
    * @param {string} reason

@@ -26,7 +26,7 @@ const toStderr = (level) => (/** @type {string} */ message) => console.error('%s
 const defaultLogger = { info: toStderr('INFO'), warn: toStderr('WARNING'), error: toStderr('ERROR') };
 
 /**
- * An empty variable counts as unset.
+ * Returns the validated settings from options and env. An empty variable is treated as unset.
  * @param {ServiceOptions} options
  * @param {Environment} env
  */
@@ -45,7 +45,7 @@ function readSettings(options, env) {
     headers: readHeaders(options.headers),
     login: login(options, env, logger),
     authextra: readAuthExtra(options.authextra, losses),
-    /** If it is undefined, the choice depends on what the router announces. */
+    /** If undefined, the platform chooses the timeout, in Node.js by whether the router announces heartbeats. */
     silenceTimeout: duration(options.silenceTimeout, 'silenceTimeout', env, 'WAMP_SILENCE_TIMEOUT'),
     redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? defaults.redialAfter,
     spread: options.spread ?? true,
@@ -67,7 +67,7 @@ function addresses(given, variable) {
   if (found.length === 0) throw new TypeError(`${source} has no address`);
   for (const address of found) {
     if (!/^wss?:\/\/[^/#][^#]*$/.test(address) || !isUrl(address)) {
-      // A comma or space in a password has split its address, so only the whole value shows where the password is.
+      // A comma or space in a password may have split its address, so only the whole value shows where the password is.
       const shown = redactInvalid(typeof value === 'string' && value.includes('@') ? value : String(address));
       throw new TypeError(`${source}: "${shown}" is not a URL such as ws://host:8080/ws or wss://host/ws`);
     }
@@ -88,7 +88,7 @@ function isUrl(address) {
 }
 
 /**
- * Returns milliseconds.
+ * Returns a duration in milliseconds: given, or else the environment variable name, which is in seconds.
  * @param {number | undefined} given
  * @param {string} option
  * @param {Environment} env
@@ -135,7 +135,7 @@ function login(options, env, logger) {
 }
 
 /**
- * Returns a function that checks the result of a program's token function. That gets no arguments, because a
+ * Returns a function that checks the result of a program's token function. The token function is called without arguments, because a
  * library's function might misread them.
  * @param {string} name
  * @param {NonNullable<ServiceOptions['token']>} source

@@ -6,7 +6,7 @@
 class OpenSubscribes {
   #release;
   /**
-   * By topicKey: the open requests, and the ids that were given up meanwhile.
+   * Maps a topicKey to its unanswered SUBSCRIBE requests, and the subscription ids whose UNSUBSCRIBE is deferred.
    * @type {Map<string, {requests: Set<number>, spare: Set<number>}>}
    */
   #topics = new Map();
@@ -27,7 +27,7 @@ class OpenSubscribes {
   }
 
   /**
-   * Records an answer. The subscription that it confirms must have been recorded before.
+   * Records that a SUBSCRIBE was answered. The caller must first record the confirmed subscription, or it could be unsubscribed.
    * @param {string} key
    * @param {number} request
    */

@@ -2,7 +2,7 @@
 'use strict';
 
 /**
- * Returns what an aborted signal makes an operation throw.
+ * Returns the signal's reason, or an AbortError if it has none.
  * @param {AbortSignal | undefined} signal
  * @returns {unknown}
  */

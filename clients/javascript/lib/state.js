@@ -27,7 +27,7 @@ class StateHolder {
   }
 
   /**
-   * Listeners run after the present step, so one that starts or stops the Service finds it in order.
+   * Sets the state. Listeners run in a later microtask, so that a listener that starts or stops the Service finds it consistent.
    * @param {State} state
    * @param {string} [refusal]
    */

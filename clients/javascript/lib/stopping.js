@@ -1,17 +1,17 @@
-// What a stopping service waits for.
+// Tracks and logs the handlers that a stopping service waits for.
 'use strict';
 const { Counter, waitAny } = require('./flag');
 
 /** @import { Logger } from '..' */
 /** @import { Flag } from './flag' */
 
-// A stopping service checks this often what it waits for.
+// The interval in milliseconds at which a slow stop checks and logs the jobs or handlers that delay it.
 const STOP_CHECK = 5000;
 
 /** Counts the running handlers of each procedure and topic. */
 class RunningHandlers {
   #all = new Counter();
-  /** It has no count of zero. @type {Map<string, number>} */
+  /** Maps each URI to its number of running handlers. Entries are deleted at zero. @type {Map<string, number>} */
   #counts = new Map();
 
   get busy() {
@@ -44,7 +44,7 @@ class RunningHandlers {
 }
 
 /**
- * Logs what a stop waits for, and again when that changes. A handler that awaits stop would otherwise hang silently.
+ * Logs the jobs or handlers that delay a stop, at each change. A handler that awaits stop would otherwise hang silently.
  * @param {Flag} stopping
  * @param {Flag} finished is set when jobs and handlers have finished
  * @param {() => string} describe returns '' if there is nothing to log

@@ -17,7 +17,7 @@ const LEFT = new CallError(CANCELED, ['the caller has canceled the call']);
  * Returns a generator whose first next begins the call.
  * @param {() => Call} create is called at once, so that the arguments are encoded on entry
  * @param {(call: Call) => Promise<any>} perform
- * @param {number} limit of the backlog
+ * @param {number} limit the size limit of the backlog in bytes
  * @returns {AsyncGenerator<any, void>}
  */
 function openStream(create, perform, limit) {
@@ -29,7 +29,7 @@ function openStream(create, perform, limit) {
     return failing(error);
   }
   const items = read(call, perform, limit);
-  // A generator queues return and throw behind a pending next, which in an idle stream never ends.
+  // Make return() and throw() cancel the call first. A generator queues them behind a pending next(), which in an idle stream never ends.
   for (const name of /** @type {const} */ (['return', 'throw'])) {
     const close = items[name].bind(items);
     items[name] = (/** @type {any} */ value) => {
@@ -66,7 +66,7 @@ async function* read(call, perform, limit) {
       await waitAny([arrived, ended]);
       continue;
     }
-    throwIfAborted(call.signal); // also after the call has ended
+    throwIfAborted(call.signal); // an abort also discards the queued items of a call that has ended
     const item = toValue(/** @type {any[]} */ (items.pop().message));
     call.setBehind(items.halfFull);
     yield item;

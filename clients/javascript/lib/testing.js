@@ -34,14 +34,17 @@ const MATCHES = ['exact', 'prefix', 'wildcard'];
 class TestRun extends Run {
   /** @type {api.Published[]} */
   published = [];
-  /** By URI, the latest one last. @type {Map<string, TestCallee[]>} */
+  /** Maps each URI to its stand-in handlers, oldest first. @type {Map<string, TestCallee[]>} */
   standIns = new Map();
   /** The history of all topics. A position is the number of events so far. @type {Delivered[]} */
   history = [];
-  /** The readers of jobs, each with the delivery of its latest event. @type {Map<SubscriptionDeclaration, Promise<unknown>>} */
+  /**
+   * Maps each job's subscription to a promise that settles when its latest event is processed.
+   * @type {Map<SubscriptionDeclaration, Promise<unknown>>}
+   */
   readers = new Map();
   readerAdded = new Flag();
-  /** The errors of steps, and of handlers that got the Service's own events, until the test has them. @type {unknown[]} */
+  /** The errors not yet thrown to the test, from onSession steps and from handlers of the Service's own events. @type {unknown[]} */
   failures = [];
   #procedures;
   /** The steps of onSession that have begun. @type {Map<Step, Promise<unknown>>} */
@@ -68,7 +71,7 @@ class TestRun extends Run {
   }
 
   /**
-   * Returns the Service as the callee of a URI, or nothing.
+   * Returns a list with the Service's own procedure that matches uri, or an empty list.
    * @param {string} uri
    * @returns {TestCallee[]}
    */
@@ -123,7 +126,7 @@ class TestRun extends Run {
   /**
    * Adds an event to the history, and passes it to the reading jobs.
    * @param {string} topic
-   * @param {object} publisher the details that disclose it
+   * @param {object} publisher the EVENT details that identify the publisher
    * @param {string} payload
    */
   store(topic, publisher, payload) {

@@ -1,4 +1,4 @@
-// Addressed calls in the test client. The session of a callee is its position among those of its URI, from 1 on.
+// Calls to specific workers in the test client. A callee's session id is its 1-based position among the callees of its URI.
 'use strict';
 const { FIND_CALLEES } = require('./calls');
 const { ApplicationError, CallError, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE } = require('./errors');

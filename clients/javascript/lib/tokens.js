@@ -13,8 +13,8 @@ const MIN_RETRY_PAUSE = 1000;
 const UNDECIDED = 'wamp.error.authentication_failed';
 
 /**
- * Presents a fresh token after half of the time that is left. It returns when the session has retired or its token has
- * expired, and at once if the router renews none.
+ * Presents a fresh token after half of the time that is left. It returns when the session has retired or its token has expired, and at once
+ * if the router does not offer renewal.
  * @param {Session} session
  */
 async function renewToken(session) {

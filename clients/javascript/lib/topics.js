@@ -19,21 +19,21 @@ class Topic {
   #match;
   #key;
   #onChange;
-  /** Behind the last event that was received. It is undefined if no handler resumes. @type {string | undefined} */
+  /** The history position of the last received event, or undefined if no handler resumes. @type {string | undefined} */
   #position;
   /** The session to which #id belongs. @type {Session | undefined} */
   #session;
   /** The id of the subscription, or 0. */
   #id = 0;
-  /** The open SUBSCRIBE. @type {Promise<unknown> | undefined} */
+  /** The answer to the pending SUBSCRIBE. @type {Promise<unknown> | undefined} */
   #opening;
-  /** The open SUBSCRIBE was sent for handlers that have ended, and the present ones need another position. */
+  /** True if the pending SUBSCRIBE was sent for removed handlers, and the current handlers need another history position. */
   #outdated = false;
-  /** The only handler is far behind, so the events wait in the routers' history. */
+  /** True while unsubscribed because the only handler's queue was full. The routers' history keeps the missed events. */
   #paused = false;
   /** The handlers for which retained events are yet to be requested in #session. @type {Set<Subscription>} */
   #wantRetained = new Set();
-  /** Those for which the last answered SUBSCRIBE has requested them. @type {Set<Subscription>} */
+  /** The handlers for which the last answered SUBSCRIBE requested retained events. @type {Set<Subscription>} */
   #getRetained = new Set();
 
   /**
@@ -49,7 +49,7 @@ class Topic {
     this.#onChange = onChange;
   }
 
-  /** Whether nothing is left of the topic here or at the router. */
+  /** Whether the topic has no handler and no pending SUBSCRIBE. */
   get idle() {
     return this.subscriptions.size === 0 && !this.#opening;
   }
@@ -71,13 +71,16 @@ class Topic {
     else if (position !== this.#position) this.#forgetPositions();
   }
 
-  /** Begins at the present, because the handlers had reached different positions when the Service stopped. */
+  /**
+   * Discards the history positions and starts with new events, because the handlers had reached different positions when the Service
+   * stopped.
+   */
   #forgetPositions() {
     this.#position = '';
     for (const subscription of this.subscriptions) {
       if (!subscription.position) continue;
       subscription.position = '';
-      subscription.confirmed = true; // so the next SUBSCRIBED is a gap
+      subscription.confirmed = true; // makes the next SUBSCRIBED report a gap
     }
   }
 
@@ -96,7 +99,7 @@ class Topic {
   }
 
   /**
-   * Sends what is missing. It may be called while an earlier call is waiting.
+   * Sends SUBSCRIBE until session has the subscription that the handlers need. It may be called concurrently.
    * @param {Session} session
    */
   async open(session) {
@@ -132,7 +135,7 @@ class Topic {
     return answer;
   }
 
-  /** Records that the SUBSCRIBE is over, and reports whether its subscription is still wanted. */
+  /** Records that the SUBSCRIBE has succeeded or failed, and reports whether its subscription is still wanted. */
   #settle() {
     const wanted = this.subscriptions.size > 0 && !this.#outdated;
     this.#opening = undefined;
@@ -171,7 +174,7 @@ class Topic {
     if (details._position !== undefined && this.#pauseIfBehind()) return;
     if (this.#position !== undefined) this.#position = details._position ?? this.#position;
     const alone = this.subscriptions.size === 1 && !this.#session?.guestShares(this.#id);
-    const decoded = alone ? message : undefined; // a handler may change its arguments
+    const decoded = alone ? message : undefined; // several handlers each decode a copy, because they may change the arguments
     for (const subscription of this.subscriptions) {
       if (details.retained !== true || this.#getRetained.has(subscription)) subscription.receive(details, data, decoded);
     }

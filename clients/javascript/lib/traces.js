@@ -10,7 +10,7 @@ const { scopes } = require('./scope');
 /** @typedef {'CLIENT' | 'SERVER' | 'PRODUCER' | 'CONSUMER'} Kind */
 
 /**
- * Where a span comes from.
+ * The kind of a span, and the connection whose address it records.
  * @typedef {object} Source
  * @property {Kind} kind
  * @property {{address: string | undefined}} connection
@@ -27,7 +27,7 @@ let api;
 try {
   api = require('@opentelemetry/api');
 } catch {
-  // It is optional.
+  // OpenTelemetry is an optional dependency.
 }
 
 /**
@@ -41,7 +41,7 @@ function findTracer() {
 }
 
 /**
- * Runs a call or publication, and passes it its options.
+ * Calls send with the trace options for a call or publication, inside a span if the program has a tracer.
  * @template T
  * @param {string} uri
  * @param {Source} source
@@ -57,7 +57,7 @@ function sending(uri, source, send) {
 }
 
 /**
- * Runs a handler in its scope.
+ * Runs a handler with scope as its async context, inside a span if the program has a tracer.
  * @param {string} uri as it is registered or subscribed, so that a pattern has one span name for all its URIs
  * @param {Source} source
  * @param {Kwargs} details of the INVOCATION or EVENT
@@ -69,7 +69,7 @@ function handling(uri, source, details, scope, handle) {
   const state = details._tracestate ?? details.tracestate;
   if (typeof parent === 'string') scope.trace = { _traceparent: parent, _tracestate: typeof state === 'string' ? state : undefined };
   const tracer = findTracer();
-  // Once a scope is used, each promise of the process costs more.
+  // Avoid AsyncLocalStorage if possible: once used, it slows down every promise of the process.
   if (!tracer) return scope.owner || scope.trace ? scopes.run(scope, handle) : handle();
   return inSpan(tracer, uri, source, withParent(api.ROOT_CONTEXT, scope.trace), (span) => {
     const actual = details.procedure ?? details.topic;
@@ -112,7 +112,7 @@ async function inSpan(tracer, uri, { kind, connection, errorUri }, parent, actio
 }
 
 /**
- * Routers read this format, whichever propagator the program uses for HTTP.
+ * Returns a span's W3C Trace Context as WAMP options. Routers read this format, whichever propagator the program uses for HTTP.
  * @param {Span} span
  * @returns {TraceOptions | undefined}
  */

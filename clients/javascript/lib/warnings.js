@@ -1,16 +1,16 @@
-// Log lines that each call or event could cause, at a bounded rate.
+// Limits the rate of warnings that every call or event could cause.
 'use strict';
 
 /** @import { Logger } from '..' */
 /** @import { OnLoss } from './json' */
 
-// URIs can name devices, so the number of those with a warning needs a bound.
+// The most URIs to warn about. URIs can contain device ids, so their number is unbounded.
 const MAX_URIS = 1000;
-// So does the number of mistakes, since keywords can come from a program's input.
+// The most distinct warnings about options. They quote keywords, which can come from a program's input.
 const MAX_MISTAKES = 1000;
 const THROTTLE_INTERVAL = 10_000;
 
-/** Decides what becomes of values whose content JSON loses, and warns once for each URI. It also warns of lost options. */
+/** Rejects values that JSON cannot represent, or warns of them once for each URI. It also warns of ignored options. */
 class Losses {
   #logger;
   /** @type {Set<string>} */
@@ -24,7 +24,7 @@ class Losses {
   }
 
   /**
-   * Returns the rule for arguments and results, which refuses a whole one that would become {}.
+   * Returns the OnLoss callback for arguments and results. It throws if an entire value would become {}, and warns otherwise.
    * @param {string} uri
    * @returns {OnLoss}
    */
@@ -36,7 +36,7 @@ class Losses {
   }
 
   /**
-   * Returns the rule for the arguments of an error. It refuses nothing, because the caller needs the error's URI.
+   * Returns the OnLoss callback for the arguments of an error. It only warns, because the caller needs the error's URI.
    * @param {string} uri
    * @returns {OnLoss}
    */

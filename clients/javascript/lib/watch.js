@@ -3,8 +3,8 @@
 // A quiet router is pinged. A browser cannot ping, so there the session sends a request that has no effect. The watch
 // counts checks, which unlike a clock stop while the event loop is blocked.
 //
-// A page also sleeps, with its tab or its computer, and wakes with a connection that looks open and may be dead. A call
-// on it would end as perhaps executed. So after a sleep the session is in doubt, and calls wait for the router's answer.
+// A page also sleeps, with its tab or its computer, and wakes with a connection that looks open and may be dead. A call on it would end as
+// perhaps executed. So after a sleep the session is suspected to be dead, and calls wait for the router's answer.
 'use strict';
 const { MAX_DELAY } = require('./flag');
 
@@ -14,7 +14,7 @@ const { MAX_DELAY } = require('./flag');
  * @typedef {object} Watched
  * @property {() => boolean} isReading
  * @property {() => Promise<unknown>} probe sends a request, and settles with its answer or with the end of the session
- * @property {() => void} onConfirmed the doubt has ended
+ * @property {() => void} onConfirmed is called when the probe that follows a sleep has settled
  * @property {() => void} onSilence
  */
 
@@ -30,7 +30,7 @@ class Watch {
   #quiet = 0;
   /** When the page last ran, by the wall clock. Other clocks can stop while the computer sleeps. */
   #awake = Date.now();
-  /** Ends the doubt if the router does not. A hidden tab delays a single timer less than repeated ones. @type {any} */
+  /** The timeout for the probe after a sleep. It is a separate timer, because a hidden tab delays intervals more. @type {any} */
   #doubt;
 
   /**

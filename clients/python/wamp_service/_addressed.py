@@ -13,26 +13,27 @@ from ._connection import Connection
 from ._errors import CallError
 from ._tasks import cancel
 
-# Routers drop a transaction hash of more than 256 bytes, and each part adds a dot and a session of up to 16 digits.
+# Routers drop a transaction hash of more than 256 bytes, and call_all appends a dot and a session id of up to 16
+# digits.
 _MAX_HASH_OF_ALL = 256 - 17
 
 
 @dataclass(frozen=True)
 class Outcome:
-    """What has become of the call to one worker in Service.call_all."""
+    """The result or error of the call to one worker in Service.call_all."""
 
     instance: str
     """The worker's name. It is empty if the worker has none, and need not be unique."""
     session: int
     """The id of the worker's session."""
     result: Any = None
-    """What call would have returned, or None after an error."""
+    """The worker's result, as Service.call would return it, or None after an error."""
     error: CallError | None = None
-    """What call would have raised, or None."""
+    """The error that Service.call would raise for this worker, or None."""
 
 
 def check_hash_of_all(transaction_hash: str | None) -> None:
-    """Raises ValueError if a worker might not get the transaction hash of its part."""
+    """Raises ValueError if the hash is too long for call_all to append a worker's session id."""
     size = len((transaction_hash or "").encode(errors="surrogatepass"))
     if size > _MAX_HASH_OF_ALL:
         limit = f"call_all takes at most {_MAX_HASH_OF_ALL}, because it appends each worker's session"
@@ -40,7 +41,7 @@ def check_hash_of_all(transaction_hash: str | None) -> None:
 
 
 async def call_instance(call: Call, connection: Connection) -> Any:
-    """Performs a call that has an instance."""
+    """Looks up the worker that call.instance names, calls it, and returns the result."""
     [callee] = await _find_callees(call, connection)
     call.address(callee["session"])
     return await call.perform(connection, _never_local)
@@ -64,7 +65,7 @@ async def call_all(call: Call, connection: Connection, convert: Callable[[Any], 
 
 
 async def _find_callees(call: Call, connection: Connection) -> list[dict[str, Any]]:
-    """Returns the callees that a call is for. The time of the call begins here."""
+    """Starts the call's timeout, and returns the procedure's callees, filtered by call.instance if that is set."""
     call.begin()
     selection = {} if call.instance is None else {"instance": call.instance}
     find = Call(FIND_CALLEES, [call.uri], selection, idempotent=True, timeout=call.timeout, transaction_hash=None)
@@ -77,4 +78,4 @@ async def _find_callees(call: Call, connection: Connection) -> list[dict[str, An
 
 
 def _never_local(uri: str) -> None:
-    """Keeps the call of a stopping service out of its own process, which need not be the worker that was named."""
+    """Returns no local session, so the call goes to a router: this process may not be the addressed worker."""

@@ -1,6 +1,6 @@
 """Guards against values for which Autobahn would end the session.
 
-Autobahn reads the messages of the log-in, and those for what a program does through Service.session.
+Autobahn decodes the log-in messages, and the messages of a program that uses Service.session directly.
 """
 
 from typing import Any
@@ -32,7 +32,7 @@ class _Codec(JsonObjectSerializer):
 
 
 class TolerantSerializer(JsonSerializer):
-    """Autobahn's JSON, with the package's own for the values that Autobahn refuses."""
+    """Autobahn's JSON serializer, with a fallback to the package's codec for values that Autobahn refuses."""
 
     def __init__(self) -> None:
         Serializer.__init__(self, _Codec())
@@ -43,9 +43,9 @@ def describe_keywords(error: Exception) -> str:
 
 
 def deliverable(msg: Any) -> Any:
-    """Returns the message, or an ERROR for the answer to a call with a keyword that Autobahn reserves.
+    """Returns msg, or an ERROR instead if msg answers a call with a keyword argument that Autobahn reserves.
 
-    The check comes first, because Autobahn forgets the call before it fails.
+    The check must run before Autobahn sees msg, because Autobahn removes the pending call before it fails.
     """
     try:
         if isinstance(msg, message.Result) and msg.kwargs and not msg.progress:

@@ -9,7 +9,7 @@ from ._json import Message
 Tag = TypeVar("Tag")
 
 DEFAULT_LIMIT = 64 << 20
-# What an item costs besides its message, so that the number of tiny messages has a bound too.
+# The bytes added to the size of each queued message, so that the number of tiny messages is bounded too.
 _OVERHEAD = 256
 # A decoded message can take 30 times its size. So only this share of the limit is kept decoded, which spares a reader
 # that keeps up the second decoding.

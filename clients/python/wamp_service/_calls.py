@@ -1,4 +1,4 @@
-"""Makes calls, and repeats them where that is safe."""
+"""Makes calls, and retries them where that is safe."""
 
 import asyncio
 import copy
@@ -32,20 +32,20 @@ from ._session import REFUSALS, Receiver, Request, Session
 from ._uris import check_uri
 
 DEFAULT_TIMEOUT = 10.0
-# The ability with which the test client names the URI of a refusal that no repeat would change.
+# The key in Session.abilities under which the test client names an error URI that is never retried.
 FINAL_REFUSAL = "final_refusal"
-# The procedure, the option and the ability of addressed calls. See _addressed.py.
+# The meta procedure, CALL option and WELCOME detail for calls to a specific worker. See _addressed.py.
 FIND_CALLEES = "wamp.registration.find_callees"
 CALLEE = "x_callee"
 ADDRESSED_CALLS = "x_addressed_calls"
-# A repeat of an addressed call would end in the same error, since a worker that returns has another session.
+# A call to a specific worker is not retried after these errors, since a worker that reconnects has a new session id.
 _FINAL_IF_ADDRESSED = (NO_SUCH_PROCEDURE, NO_AVAILABLE_CALLEE, FEATURE_NOT_SUPPORTED)
 _FIRST_BACKOFF = 0.02
 _MAX_BACKOFF = 0.5
-# A repeat with less time than this would turn a refusal into a timeout, which says less.
+# The minimum remaining seconds for a retry. With less, a less informative timeout would replace the router's refusal.
 _MIN_ATTEMPT = 0.1
-# The router's timeout error tells whether the call was executed, so the package's own timer is later: by a quarter of
-# the timeout, but at most by this time.
+# The router's timeout error says whether the call was executed. To let it arrive, the local timer fires later: by a
+# quarter of the timeout, but at most by this many seconds.
 _MAX_GRACE = 1.0
 
 
@@ -72,19 +72,20 @@ class Call:
         except PayloadError as error:
             raise error.for_caller() from None
         self.uri = uri
-        self.instance: str | None = self._options.pop("instance", None)  # routers know only sessions
+        # The instance is not sent as an option, because routers address callees only by session id.
+        self.instance: str | None = self._options.pop("instance", None)
         self._addressed = uri == FIND_CALLEES
         self.on_progress: Receiver | None = None  # gets each partial result
         self._idempotent = idempotent
         self._timeout = timeout
         self._transaction_hash = transaction_hash or secrets.token_hex(16)
-        # A call that has delivered a partial result is never repeated: the caller would get that result twice.
+        # A call that has delivered a partial result is never retried: the caller would get that result twice.
         self._progressed = False
         self._deadline: float | None = None
-        self._timer: asyncio.TimerHandle | None = None  # ends the open attempt
+        self._timer: asyncio.TimerHandle | None = None  # times out the current attempt
         self._open: tuple[Session | LocalSession, Request] | None = None  # the attempt that is under way
-        self._ending: Session | None = None  # the session that has handed the last attempt back
-        self._prefix: object = None  # the detail x_prefix of that refusal; see _hold
+        self._ending: Session | None = None  # the moving or ended session that returned the last attempt unexecuted
+        self._prefix: object = None  # the detail x_prefix of the ERROR that returned the attempt; see _hold
         self._backoff = _FIRST_BACKOFF
 
     async def perform(self, connection: Connection, local: Callable[[str], LocalSession | None]) -> Any:
@@ -100,12 +101,12 @@ class Call:
         return self._timeout
 
     def begin(self) -> None:
-        """Starts the time of the call, unless it runs already."""
+        """Sets the call's deadline from its timeout, unless the deadline is already set."""
         if self._deadline is None and self._timeout is not None:
             self._deadline = time.monotonic() + self._timeout
 
     def address(self, session: int) -> None:
-        """Names the only callee that may get the call."""
+        """Restricts the call to the callee with the given session id."""
         self._options = {**self._options, CALLEE: session}
         self._addressed = True
 
@@ -131,9 +132,10 @@ class Call:
     async def _repeat(
         self, connection: Connection, local: Callable[[str], LocalSession | None], options: dict[str, Any]
     ) -> Any:
-        """Without a timeout, repeats end DEFAULT_TIMEOUT after the first failure.
+        """Makes attempts until one succeeds or no retry is allowed, and returns the result.
 
-        A move is no failure, and the wait in a session that hands the call back does not count.
+        Without a timeout, retries end DEFAULT_TIMEOUT after the first failure. A move to another router is not a
+        failure, and time spent in a session that returns the call unexecuted extends that limit.
         """
         self.begin()
         repeat_until = self._deadline
@@ -183,7 +185,8 @@ class Call:
 
     async def _attempt(self, session: Session | LocalSession, options: dict[str, Any]) -> Any:
         self._ending = None
-        if self._addressed and session.abilities.get(ADDRESSED_CALLS) is not True:  # it would choose a callee itself
+        # A router without this feature would ignore the option and choose a callee itself.
+        if self._addressed and session.abilities.get(ADDRESSED_CALLS) is not True:
             text = "the router cannot call a certain worker: that needs wamp-router 0.10.0"
             raise CallError(FEATURE_NOT_SUPPORTED, [text], not_executed=True)
         if self._deadline is not None:
@@ -199,7 +202,8 @@ class Call:
                     self._ending = session
                     self._prefix = (request.error_details or {}).get("x_prefix")
                     if session.abilities.get(ADDRESSED_CALLS) is not True:
-                        self._prefix = ""  # routers before 0.10.0 name none, so any URI may belong to the procedure
+                        # Routers before 0.10.0 send no prefix, so any URI may belong to the procedure.
+                        self._prefix = ""
                 raise
             except asyncio.CancelledError:
                 session.cancel(request)
@@ -221,7 +225,9 @@ class Call:
     def _on_answer(self, result: Message, data: bytes) -> None:
         if not self.on_progress or not result[2].get("progress"):
             return
-        if not self._progressed and self._timer and self._deadline:  # the router has nothing to add to a timeout now
+        # A partial result proves that the call was executed, so stop allowing extra time for the router's timeout
+        # error.
+        if not self._progressed and self._timer and self._deadline:
             self._timer.cancel()
             self._timer = asyncio.get_running_loop().call_later(self._deadline - time.monotonic(), self._time_out)
         self._progressed = True

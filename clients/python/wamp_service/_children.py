@@ -1,4 +1,4 @@
-"""Decides what signals mean to the processes that a running service forks.
+"""Controls how the forked children of a running service react to SIGINT and SIGTERM.
 
 Ctrl-C and systemd signal all processes of a service. Its children have to survive that, because open calls wait for
 them. But Process.terminate, on which Pool and ProcessPoolExecutor rely, has to end a child, and sends SIGTERM too. A
@@ -28,10 +28,10 @@ from typing import Any
 
 # The seconds for which terminate waits before it kills a child.
 _PATIENCE = 0.1
-# How often it waits that long for a child that has not yet been scheduled to receive the signal.
+# The maximum number of waits of _KILL_DELAY for a child in which SIGTERM is still pending.
 _MAX_WAITS = 10
-# The indexes of a shield's flags.
-_TERMINATED = 0  # set by the parent
+# The indexes into _Shield.flags, which parent and child share.
+_TERMINATED = 0  # set by the parent when it calls terminate
 _REPLACED = 1  # set by the child while it has another handler for SIGTERM
 
 
@@ -39,12 +39,12 @@ _REPLACED = 1  # set by the child while it has another handler for SIGTERM
 class _Handlers:
     """The handlers of SIGTERM."""
 
-    original: Any = signal.SIG_DFL  # from before run
+    original: Any = signal.SIG_DFL  # the handler that was installed before Service.run
     of_loop: Any = None  # installed by the event loop of run, and None before the first run
 
 
 class _Fork(threading.local):
-    """The fork that a thread is making."""
+    """The per-thread state of a fork in progress."""
 
     shield: "_Shield | None" = None  # None unless multiprocessing forks
     mask: set[int] | None = None  # the thread's signal mask, if it has to be restored
@@ -55,17 +55,17 @@ _fork = _Fork()
 
 
 class _Shield:
-    """The handler of SIGTERM in one child. The parent creates it."""
+    """A child's SIGTERM handler, which ignores the signal until the parent calls terminate. The parent creates it."""
 
     def __init__(self) -> None:
         self.flags = mmap.mmap(-1, 2)
-        self._child = 0  # the process that may use the flags. Its own forks inherit them too
+        self._child = 0  # the pid of the only process that may use the flags, which its own forks inherit too
 
     def install(self) -> None:
         """Makes the shield the handler of this process, and tracks whether the process replaces it."""
         self._child = os.getpid()
         signal.signal(signal.SIGTERM, self)
-        set_handler = _signal.signal  # what signal.signal calls, however a program has imported that
+        set_handler = _signal.signal  # signal.signal calls this function, however the program has imported it
 
         def set_and_track(number: int, handler: Any) -> Any:
             previous = set_handler(number, handler)
@@ -83,7 +83,7 @@ class _Shield:
 
 
 class _ShieldedPopen(popen_fork.Popen):
-    """The parent's side of a child that has a shield."""
+    """The parent's handle for a child whose SIGTERM handler is a _Shield."""
 
     def __init__(self, process: BaseProcess) -> None:
         self._shield = _Shield()
@@ -106,11 +106,11 @@ class _ShieldedPopen(popen_fork.Popen):
         return -signal.SIGTERM if self._killed and code == -signal.SIGKILL else code
 
     def _must_end(self) -> bool:
-        """Reports whether SIGTERM would end the child if it had no shield."""
+        """Reports whether the child is running, and SIGTERM would end it without the _Shield handler."""
         return self.returncode is None and not self._shield.flags[_REPLACED] and _handlers.original == signal.SIG_DFL
 
     def _is_stuck(self) -> bool:
-        """Waits for a terminated child, and reports whether it lives on only because its shield cannot run."""
+        """Waits for a terminated child, and reports whether it survives only because its SIGTERM handler cannot run."""
         for _ in range(_MAX_WAITS):
             ended = connection.wait([self.sentinel], _PATIENCE)  # unlike wait, this leaves the child for join to reap
             if ended or not self._must_end():
@@ -134,7 +134,10 @@ def _sets_with_sigterm(pid: int) -> set[str]:
 
 
 def shield_children(original: Any) -> None:
-    """Applies to all forks while the present handler of SIGTERM is installed. original is the handler before it."""
+    """Installs a _Shield in each child that multiprocessing forks while the current SIGTERM handler is set.
+
+    original is the handler that preceded the current one.
+    """
     if _handlers.of_loop is None:
         _check_popen()
         _check_handler_tracking()
@@ -153,7 +156,10 @@ def _check_popen() -> None:
 
 
 def _check_handler_tracking() -> None:
-    """Raises an error unless a shield can notice a child's own handler. terminate would kill that child."""
+    """Raises an error unless _Shield can detect that a child installs its own SIGTERM handler.
+
+    Otherwise terminate would kill such a child.
+    """
     set_handler = _signal.signal
     numbers: list[int] = []
     _signal.signal = lambda number, _: numbers.append(number)
@@ -186,7 +192,7 @@ def _is_ours(handler: object) -> bool:
 
 
 def _block_signals() -> None:
-    """Delays a new child's signals until it is detached. They would be lost, or reach the parent."""
+    """Blocks SIGINT and SIGTERM across a fork. Until _detach_child has run, they would be lost or reach the parent."""
     if _child_would_ignore_sigterm():
         _fork.mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT, signal.SIGTERM})
 

@@ -2,9 +2,9 @@
 
 One session is current: it gets all new requests, and has the registrations, subscriptions and leases. A router that
 stops announces that to a session with open calls. The connection then moves: it opens a successor at another router,
-and makes it current when the old router agrees. The old session stays open for the answers to its calls.
-Its router hands back those that still wait for a callee, and their older tickets put them before new requests.
-They then wait for the preparation of the successor: see _hold.
+and makes it current when the old router agrees. The old session stays open for the answers to its calls. Its router
+returns, unexecuted, the calls that still wait for a callee, and their lower sequence numbers put them before new
+requests. They then wait until the successor is set up: see _hold.
 """
 
 import asyncio
@@ -49,22 +49,24 @@ class Connection:
         self._settings = settings
         self._serve = serve
         self._on_down = on_down
-        # In order, a slow address is waited for, so that a later one does not overtake it.
+        # Without spread, addresses are in order of preference. A long timeout keeps a slow address from being skipped.
         hurry = settings.spread or len(settings.addresses) == 1
         self._first_timeout = settings.redial_after if hurry else max(settings.redial_after, _MAX_CONNECT_TIMEOUT)
         self._connect_timeout = self._first_timeout
         self._backoff = _FIRST_BACKOFF
         self._lost: str | None = None  # the address of the last session that was stable or has moved
         self._round: list[str] = []  # the addresses that this round has yet to try
-        self._session: Session | None = None  # the latest current one
-        self._successor: Session | None = None  # open, and not yet current
-        self._watched: dict[Session, asyncio.Task[None]] = {}  # all open sessions
-        self._waiting: dict[int, asyncio.Future[None]] = {}  # the requests in wait, by ticket
-        self.tickets = itertools.count(1)  # a request keeps its ticket for its repeats
+        self._session: Session | None = None  # the current session, or the last one
+        self._successor: Session | None = None  # the joined session that becomes current after a move
+        self._watched: dict[Session, asyncio.Task[None]] = {}  # maps each open session to its _watch task
+        # Maps the sequence number of each waiting request to the future that wakes it.
+        self._waiting: dict[int, asyncio.Future[None]] = {}
+        self.tickets = itertools.count(1)  # orders requests; a retry keeps its number
         self._finishing = False
         self._leaving = False
         self._logged: dict[str, str] = {}  # the last failure of each address since the last session
-        self._refusals: dict[str, str] = {}  # the addresses whose last answer was a refusal of the log-in, with its URI
+        # Maps each address whose last attempt ended in a refused log-in to the error URI.
+        self._refusals: dict[str, str] = {}
         self._failure = "no router has answered yet"
 
     @property
@@ -74,7 +76,7 @@ class Connection:
 
     @property
     def max_message_size(self) -> int:
-        """The limit in the latest session."""
+        """The message size limit of the latest session in bytes, or the configured limit before the first session."""
         return (self._session or self._settings).max_message_size
 
     def not_connected(self) -> CallError:
@@ -96,7 +98,8 @@ class Connection:
     async def wait(self, timeout: float, ticket: int | None = None, ending: Session | None = None) -> Session | None:
         """Returns the session for a request, or None if there is none within the timeout.
 
-        Requests get it in the order of their tickets. ending is a session that has handed the request back.
+        Waiting requests resume in the order of their sequence numbers. ending is a session that has returned the
+        request unexecuted, and is not used again.
         """
         session = self.at_once()
         if session and session is not ending:
@@ -195,7 +198,10 @@ class Connection:
         self._on_down(self._refusal())
 
     async def _connect(self, old: Session | None) -> Session:
-        """Returns a new session. The failures of a successor are not reported, because the old session still works."""
+        """Tries the addresses until a session has joined, and returns it.
+
+        old is the session to replace in a move. It still works, so failures are then not reported.
+        """
         while True:
             if not self._round:
                 self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
@@ -214,7 +220,8 @@ class Connection:
                 failure = f"no answer from {address}"
                 if self._settings.proxy:
                     failure += f" through {self._settings.proxy}"
-                longer = min(1.5 * self._connect_timeout, _MAX_CONNECT_TIMEOUT)  # so that a slow line connects too
+                # The timeout grows, so that a slow network can connect too.
+                longer = min(1.5 * self._connect_timeout, _MAX_CONNECT_TIMEOUT)
                 self._connect_timeout = max(self._connect_timeout, longer)
             except Exception as error:
                 failure = f"{address}: {str(error) or type(error).__name__}"
@@ -228,9 +235,10 @@ class Connection:
             await asyncio.sleep(random.uniform(0, self._backoff))
 
     async def _join(self, address: str, old: Session | None) -> Session:
-        """Returns a session that has joined or ended."""
+        """Makes one attempt to connect and log in. The returned session has either joined or ended."""
         headers = self._settings.headers
-        if callable(headers):  # an issuer may need longer than a connection is allowed to take
+        # The function runs outside the connect timeout, because a token issuer may need longer.
+        if callable(headers):
             headers = await fetch_headers(headers, _JOIN_TIMEOUT)
         session = Session(self._settings, address, old.session_id if old else None)
         began = time.monotonic()
@@ -269,7 +277,8 @@ class Connection:
         self._successor = None
         work = [self._serve(session), self._move(session), renew_token(session, self._settings.login)]
         tasks = [asyncio.create_task(coroutine) for coroutine in work]
-        self._wake()  # afterwards, so that serve can end a needless hold before any call meets it
+        # Wake requests after creating the tasks, so that serve can end an unneeded Hold before a call waits in it.
+        self._wake()
         try:
             await session.retired.wait()
         finally:
@@ -278,7 +287,9 @@ class Connection:
 
     async def _move(self, old: Session) -> None:
         await old.router_stops.wait()
-        if old.shared:  # Autobahn would report the session as open, long after its handlers and testaments had ended
+        # A session that the program uses through Autobahn does not move. Autobahn would report it as open, long after
+        # its handlers and testaments had ended.
+        if old.shared:
             return
         self._begin_round(old.address)
         self._successor = await self._connect(old)
@@ -289,13 +300,14 @@ class Connection:
             await old.ask("wamp.session.move")
             old.retire()
         except CallError:
-            old.moving = False  # the successor is kept for the end of the old session
+            old.moving = False  # the move has failed; the successor takes over when the old session ends
             self._wake()
 
     async def _watch(self, session: Session) -> None:
         """Ends a session whose router is silent, and closes the socket of one that has ended."""
         default = _SILENCE_WITH_HEARTBEATS if session.abilities.get("x_heartbeats") else _SILENCE_WITHOUT_HEARTBEATS
-        timeout = (self._settings.silence_timeout or default) + session.connecting_took  # longer on a slow line
+        # Adding the time to connect allows for a slow network.
+        timeout = (self._settings.silence_timeout or default) + session.connecting_took
         silence = asyncio.create_task(session.protocol.wait_for_silence(timeout))
         silence.add_done_callback(lambda _: session.end(f"the router sent nothing for {timeout:.1f} s"))
         try:

@@ -21,7 +21,8 @@ _ARGUMENTS: Schema = {"args": {"type": "array", "items": {}}, "kwargs": {"type":
 def describe(realm: str, procedures: Iterable[ProcedureDeclaration], title: str, version: str) -> Schema:
     pydantic = require_pydantic("describe")
     described = []
-    adapters: list[tuple[tuple[str, str], str, Any]] = []  # by URI and parameter, as json_schemas takes them
+    # The input of json_schemas: ((URI, parameter), mode, adapter).
+    adapters: list[tuple[tuple[str, str], str, Any]] = []
     for procedure in procedures:
         if procedure.match != "exact" or is_generator(procedure.handler):
             continue
@@ -33,7 +34,7 @@ def describe(realm: str, procedures: Iterable[ProcedureDeclaration], title: str,
         with blaming(procedure.uri):
             if result is not inspect.Parameter.empty and result is not CallResult:
                 own.append(((procedure.uri, "return"), "serialization", pydantic.TypeAdapter(result)))
-            pydantic.TypeAdapter.json_schemas(own)  # so that an error names its procedure
+            pydantic.TypeAdapter.json_schemas(own)  # a trial run, so that an error names its procedure
         adapters += own
         described.append((procedure, parameters, result is CallResult))
     schemas, shared = pydantic.TypeAdapter.json_schemas(
@@ -86,7 +87,7 @@ def _operation(
 
 
 def _request(parameters: list[Parameter], schemas: dict[str, Schema]) -> Schema:
-    """Returns the list of positional arguments, or the object with args and kwargs if the handler has keywords."""
+    """Returns the request body's schema: an array, or an object with args and kwargs if the handler has keywords."""
     positional = _positional(parameters, schemas)
     named = [parameter for parameter in parameters if parameter.declared.kind is _Kind.KEYWORD_ONLY]
     rest = [parameter for parameter in parameters if parameter.declared.kind is _Kind.VAR_KEYWORD]
@@ -102,7 +103,10 @@ def _request(parameters: list[Parameter], schemas: dict[str, Schema]) -> Schema:
 
 
 def _positional(parameters: list[Parameter], schemas: dict[str, Schema]) -> Schema:
-    """Returns a tuple for each number of arguments, because generators take all of prefixItems for required."""
+    """Returns a schema with one tuple for each allowed number of arguments.
+
+    Code generators treat all prefixItems as required.
+    """
     fixed = [p for p in parameters if p.declared.kind in (_Kind.POSITIONAL_ONLY, _Kind.POSITIONAL_OR_KEYWORD)]
     items = [_titled(schemas.get(parameter.declared.name, {}), parameter.keyword) for parameter in fixed]
     least = max((index + 1 for index, parameter in enumerate(fixed) if parameter.required), default=0)

@@ -57,7 +57,7 @@ def _restore(kind: type[CallError], args: tuple[Any, ...]) -> CallError:
 
 
 class SessionLostError(CallError):
-    """The session ended before the answer. Unlike a URI, this class cannot come from a callee."""
+    """The session ended before the answer. A callee can send the same URI, but cannot cause this class."""
 
     def __init__(self, cause: str, not_executed: bool) -> None:
         super().__init__(SESSION_LOST, [cause], not_executed=not_executed)
@@ -71,6 +71,6 @@ class PayloadError(Exception):
         self.error = error
 
     def for_caller(self) -> Exception:
-        """Returns the exception for a call or publication with such arguments."""
+        """Returns the exception to raise from the call or publication whose arguments cannot be sent."""
         text = f"the arguments cannot be sent: {self}"
         return TypeError(text) if self.error == INVALID_PAYLOAD else CallError(self.error, [text], not_executed=True)

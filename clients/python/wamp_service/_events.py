@@ -28,7 +28,7 @@ class Event:
     topic: str
     """The topic of the publication, also if the handler has subscribed to a pattern."""
     position: str | None
-    """With resume: pass it to subscribe or events after a restart, to continue behind this event."""
+    """With resume, the event's position in the history. Pass it to subscribe or events to continue after the event."""
     details: dict[str, Any]
     """All details of the EVENT, such as publisher_authid."""
     args: list[Any] = field(default_factory=list, repr=False, compare=False)
@@ -48,7 +48,7 @@ class Event:
 
     @property
     def attributes(self) -> dict[str, str]:
-        """What the router has verified about the publisher. It is empty unless the publisher is disclosed."""
+        """The publisher's attributes, as verified by the router. It is empty unless the publisher is disclosed."""
         return dict(self.details.get("publisher_attributes") or {})
 
 
@@ -62,12 +62,13 @@ class SubscriptionDeclaration:
     match: str
     handler: Callable[..., Any]
     on_gap: Callable[[], Any] | None
-    # Where the next start of the Service resumes: behind the last event that the handler has got. None without resume.
+    # The history position of the last event passed to the handler, where the next start of the Service resumes. None
+    # without resume.
     position: str | None
     retained: bool
-    alone: bool  # it began at a saved position, so it cannot share the session's subscription
+    alone: bool  # true if it began at a saved position, so that no other handler can share the topic
     on_refused: Callable[[CallError], Any] | None = None
-    ended: bool = False  # set by any thread
+    ended: bool = False  # set by unsubscribe, from any thread
 
 
 class EventHandler(Inbox):
@@ -79,7 +80,7 @@ class EventHandler(Inbox):
         self.declaration = declaration
         self._parameters = Parameters(self.uri, declaration.handler) if runtime.validate else None
         self._runtime = runtime
-        self.delivering = False  # a task empties the queue
+        self.delivering = False  # true while a task delivers the queued events
         self._mismatches = RefusalLog(logging.ERROR)
         self._reports: set[asyncio.Task[None]] = set()  # the running calls of on_refused
 
@@ -90,7 +91,7 @@ class EventHandler(Inbox):
 
     def on_refused(self, error: CallError) -> None:
         if self.declaration.on_refused:
-            # A stop does not wait for the function, which may be what stops the service.
+            # A stop does not wait for this task, because on_refused itself may call stop.
             task = asyncio.create_task(self._report(self.declaration.on_refused, error))
             self._reports.add(task)
             task.add_done_callback(self._reports.discard)
@@ -114,7 +115,7 @@ class EventHandler(Inbox):
             await self._process(event)
             await asyncio.sleep(0)  # a backlog must not block renewals of the lease
             if self.queue and self._has_set_variables(inherited):
-                return  # _on_done starts another task, so the next event does not see those values
+                return  # _on_done starts a new task, so the next event does not see the changed context variables
 
     def _has_set_variables(self, inherited: contextvars.Context) -> bool:
         """Reports whether the handler has changed a context variable. The package sets its own for each event."""

@@ -32,7 +32,8 @@ def _check_name(name: object) -> None:
     if not isinstance(name, str) or not name:
         raise ValueError("headers: a name is empty or not a string")
     invalid = _NOT_IN_NAME.search(name)
-    if invalid:  # the rest may be a value, as in "Cookie: secret"
+    # Quote the name only up to the invalid character: the rest may be a value, as in "Cookie: secret".
+    if invalid:
         raise ValueError(f"headers: a name cannot begin with {name[: invalid.end()]!r}")
     if _RESERVED.fullmatch(name):
         raise ValueError(f"headers: {name!r} is reserved for the WebSocket handshake")
@@ -40,7 +41,7 @@ def _check_name(name: object) -> None:
 
 async def fetch_headers(function: HeadersFunction, timeout: float) -> dict[str, str]:
     """Returns the headers for one connection. It raises ConnectionError, or ValueError for invalid ones."""
-    # Unlike wait_for, wait keeps a cancellation inside the function apart from one of the connection.
+    # Unlike wait_for, wait distinguishes a CancelledError inside the function from the cancellation of this task.
     fetching = asyncio.create_task(call_provider(function, "headers"))
     try:
         done, _ = await asyncio.wait([fetching], timeout=timeout)

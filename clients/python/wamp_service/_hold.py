@@ -1,12 +1,12 @@
-"""Delays the repeats of a move until their new session is prepared.
+"""Delays the calls that are retried after a move to another router, until the new session is set up.
 
-A callee may rely on what a session does first: its registrations, its subscriptions and the steps of on_session. So the
-repeats wait for these. Later calls of the same procedures wait behind the repeats, unless a step makes them. All other
-requests pass, since a step may depend on them. A call that cannot wait any longer releases itself and all earlier ones,
-which keeps their order.
+A callee may rely on the session's setup: its registrations, its subscriptions and the steps of on_session. So retries
+wait for the setup. Later calls of the same procedures queue behind the retries, unless a step makes them. No other
+request is delayed, since a step may depend on it. A call that cannot wait any longer releases itself and all earlier
+calls, which keeps their order.
 
-The repeats from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to
-their procedure. Such a call releases the repeats and follows them: it neither waits for a step nor overtakes them.
+The retries from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to
+their procedure. Such a call releases the retries and follows them: it neither waits for a step nor overtakes them.
 """
 
 import asyncio
@@ -19,18 +19,19 @@ _MAX_HOLD = 1.0
 # A call waits at most this part of its remaining timeout.
 _MAX_SHARE = 0.25
 
-# The hold of the session for which a step runs. Tasks that the step starts inherit it, and may outlast that session.
+# In a step of on_session, the Hold that the step's calls bypass. Tasks that the step starts inherit the value, and may
+# outlast that Hold's session.
 _exempt_from: ContextVar["Hold | None"] = ContextVar("exempt_from", default=None)
 
 
 class Hold:
-    """The calls that wait in one session. None does before begin."""
+    """The queue of calls that wait for the setup of a new session. No call waits until begin is called."""
 
     def __init__(self) -> None:
-        self._until = -math.inf  # in monotonic time
-        self._turns: deque[asyncio.Future[None]] = deque()  # of the calls that are not released, the oldest first
-        self._uris: Counter[str] = Counter()  # the calls that have not left wait, by URI
-        self._prefixes: set[str] = set()  # what the URIs of each pattern among the repeats begin with
+        self._until = -math.inf  # the monotonic time at which calls stop waiting
+        self._turns: deque[asyncio.Future[None]] = deque()  # one future for each unreleased call, oldest first
+        self._uris: Counter[str] = Counter()  # maps each URI to the number of its calls inside wait
+        self._prefixes: set[str] = set()  # the URI prefixes of the pattern registrations that the retried calls matched
 
     def begin(self) -> None:
         self._until = time.monotonic() + _MAX_HOLD
@@ -42,11 +43,11 @@ class Hold:
             self._release_oldest()
 
     def exempt_context(self) -> None:
-        """Lets the calls of the current context pass."""
+        """Lets calls from the current contextvars context bypass the queue."""
         _exempt_from.set(self)
 
     def delays(self, uri: str, handed_back: bool) -> bool:
-        """Reports whether a call has to wait."""
+        """Reports whether a call has to wait. handed_back is true if the previous session returned it unexecuted."""
         if handed_back and time.monotonic() < self._until:
             return True
         if not self._uris or _exempt_from.get() is self:
@@ -56,7 +57,7 @@ class Hold:
     async def wait(self, uri: str, deadline: float | None, prefix: object) -> None:
         """Returns when a call may be sent, and not before the calls that began to wait earlier.
 
-        prefix is the detail x_prefix with which the router has handed the call back.
+        prefix is the detail x_prefix of the ERROR with which the previous router returned the call.
         """
         if isinstance(prefix, str):
             self._prefixes.add(prefix)
@@ -83,5 +84,5 @@ class Hold:
 
     def _release_oldest(self) -> None:
         turn = self._turns.popleft()
-        if not turn.done():  # its call may be canceled
+        if not turn.done():  # the future of a canceled call is already done
             turn.set_result(None)

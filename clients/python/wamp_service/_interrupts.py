@@ -36,7 +36,7 @@ def run_resuming(main: Coroutine[Any, Any, None], resumes: Callable[[KeyboardInt
 
 
 def _has_ended_a_task(interrupt: KeyboardInterrupt) -> bool:
-    """Reports false for an error of a plain callback, such as one from add_signal_handler."""
+    """Reports whether interrupt was raised in a coroutine, and not in a plain callback such as a signal handler."""
     frames = traceback.walk_tb(interrupt.__traceback__)
     return any(frame.f_code.co_flags & inspect.CO_COROUTINE for frame, _ in frames)
 

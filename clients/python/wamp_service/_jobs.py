@@ -24,13 +24,15 @@ from ._threads import Threads, Worker
 
 # The share of the lease's duration that a job may use. The rest is left for it to stop.
 _USABLE = 0.9
-_RESTART_PAUSE = 1.0  # after a job has returned by itself
+_RESTART_PAUSE = 1.0  # seconds before restarting a job that has returned by itself
 _FIRST_BACKOFF = 0.5
 _MAX_BACKOFF = 30.0
-_MOVING_BACKOFF = 2.0  # the most after a long run; enough for routers to move the job of a pool
-_STABLE_RUN = 300.0  # after a longer run, earlier failures are forgotten
-_REFUSED_PAUSE = 0.5  # after a request for the lease has failed
-_RECALLED_PAUSE = 0.05  # after a grant that had to be released at once
+# The maximum backoff after a run longer than _MAX_BACKOFF. It gives routers time to move a pool's job to another
+# worker.
+_MOVING_BACKOFF = 2.0
+_STABLE_RUN = 300.0  # a run of more seconds than this resets the backoff
+_REFUSED_PAUSE = 0.5  # seconds to wait after a failed lease request
+_RECALLED_PAUSE = 0.05  # seconds to wait after a lease that had to be released as soon as it was granted
 
 
 class Lease:
@@ -95,7 +97,7 @@ class _Slept(Coroutine[Any, Any, None]):
 @dataclass
 class Job:
     function: Callable[[Lease], Any]
-    due: float = 0  # when it may start again
+    due: float = 0  # the monotonic time from which the job may start again
     backoff: float = _FIRST_BACKOFF
 
     @property
@@ -119,22 +121,23 @@ class Jobs:
     ) -> None:
         self._jobs = jobs
         self._procedures = procedures  # in the order of their declaration
-        # The procedure whose request the router has last accepted. It stays while it is unregistered, because another
-        # one may belong to another WampService, and the job would then run twice.
+        # The procedure named in the last accepted lease request. It remains chosen while it is unregistered, because
+        # another procedure may belong to another WampService, and the job would then run twice.
         self._chosen: Procedure | None = None
         self._current = current
         self._stopping = stopping
-        self._threads = Threads(len(jobs), "wamp-job")  # busy handlers do not delay a job
+        self._threads = Threads(len(jobs), "wamp-job")  # a separate pool, so that busy handlers do not delay a job
         self._session: Session | None = None
         self._offered = asyncio.Event()
-        self._leaseless: dict[Procedure, CallError] = {}  # the router's answers that a procedure has no lease
-        self._failed = False  # a job has failed since the last request, which the next one reports for the status
-        self._refusal = ""  # the last one that was logged
+        self._leaseless: dict[Procedure, CallError] = {}  # maps each procedure that has no lease to the router's error
+        # True if a job has failed since the last lease request. The next request reports that for the service's status.
+        self._failed = False
+        self._refusal = ""  # the error URI of the last logged refusal of the lease
         self._progress = Progress()
         self._awaited: Procedure | None = None  # the unregistered procedure for which the jobs wait
 
     def offer(self, session: Session | None) -> None:
-        """Sets the session, after the router has answered its registrations."""
+        """Sets the session for lease requests, once the router has answered its registrations. None clears it."""
         if session is not self._session:
             self._leaseless.clear()
         self._session = session
@@ -157,7 +160,10 @@ class Jobs:
         self._threads.close()
 
     def _candidates(self, session: Session) -> list[Procedure]:
-        """Returns the procedures that may have a lease. Only the router's word passes one over."""
+        """Returns the procedures that may have a lease.
+
+        A procedure is omitted only if the router has said it has none.
+        """
         procedures = [self._chosen, *self._procedures] if self._chosen else self._procedures
         return [p for p in procedures if p not in self._leaseless and not p.can_have_no_lease(session)]
 
@@ -184,7 +190,7 @@ class Jobs:
         await wait_any(answered, self._stopping, session.retired)
         if not asking.done():
             await cancel(asking)
-            await self._release(session, anchor)  # the grant may be under way
+            await self._release(session, anchor)  # the router may already have granted the lease
             return
         grant = asking.result()
         if not grant:
@@ -293,7 +299,7 @@ class Jobs:
             if error.error == INVALID_ARGUMENT:
                 self._leaseless[anchor] = error
                 self._chosen = None
-            elif not session.router_stops.is_set():  # a move ends the registrations
+            elif not session.router_stops.is_set():  # a refusal is expected during a move, which unregisters
                 self._log_refusal(error)
             return None
         self._refusal = ""

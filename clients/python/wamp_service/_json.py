@@ -1,7 +1,7 @@
 """WAMP's JSON, in which binary data is a string: the character \\0 and base64.
 
-Arguments are encoded once, and each message that carries them is put together from bytes. So a repeated call sends the
-data that it was given, whatever the program has done with it since.
+Arguments are encoded once, and each message that carries them is assembled from those bytes. So a retried call sends
+the data that it was given, whatever the program has done with it since.
 """
 
 import base64
@@ -48,10 +48,11 @@ Message = list[Any]
 
 
 class _Encoding(threading.local):
-    """The state of a running call of fields."""
+    """The per-thread state of one call of the function fields."""
 
     def __init__(self) -> None:
-        # Each model with its dump, by id. A second dump would find the model's iterators empty.
+        # Maps the id of each pydantic model to the model and its dump. A second dump would find its iterators
+        # exhausted.
         self.dumps: dict[int, tuple[Any, Any]] = {}
 
 
@@ -67,7 +68,7 @@ def _dump_once(model: Any) -> Any:
 
 
 def _to_json(value: Any) -> Any:
-    """Returns what is sent for a value that JSON does not have."""
+    """Converts a value of a non-JSON type for sending, or raises TypeError."""
     if isinstance(value, BINARY):
         return "\0" + base64.b64encode(value).decode()
     if isinstance(value, enum.Enum):
@@ -84,7 +85,10 @@ def _to_json(value: Any) -> Any:
 
 
 def _to_size(value: Any) -> Any:
-    """Is _to_json for an estimate. It leaves out what only pydantic can write, since that may consume an iterator."""
+    """Like _to_json, but for a size estimate.
+
+    It omits values that only pydantic can serialize, since that may consume an iterator.
+    """
     if is_model(value):
         return as_objects(value)
     if isinstance(value, set | frozenset):
@@ -96,7 +100,7 @@ def _to_size(value: Any) -> Any:
 
 
 def _converted(value: Any, convert: Callable[[Any], Any]) -> Any:
-    """Returns a copy in which convert has replaced each key and value that JSON does not have."""
+    """Returns a copy of value in which convert has replaced each key and value of a non-JSON type."""
     if isinstance(value, str | int | float | None):
         return value
     if isinstance(value, dict):
@@ -111,7 +115,7 @@ _size_encoder = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, defa
 
 
 def fields(*values: Any) -> bytes:
-    """Returns values as the fields of a message, each behind a comma. It raises PayloadError."""
+    """Encodes values as message fields, each preceded by a comma. It raises PayloadError."""
     try:
         try:
             text = _encoder.encode(values)
@@ -130,7 +134,7 @@ def dumps(value: Any) -> bytes:
 
 
 def estimate_size(value: Any) -> int:
-    """Returns about the bytes that a value adds to a list, or fewer. It leaves the value as it is."""
+    """Returns a low estimate of the bytes that value adds to a JSON list. It does not modify value."""
     try:
         try:
             text = _size_encoder.encode(value)
@@ -142,7 +146,7 @@ def estimate_size(value: Any) -> int:
 
 
 def payload(args: Sequence[Any], kwargs: Mapping[str, Any] | None = None) -> bytes:
-    """Returns the last fields of a message with arguments. It raises PayloadError."""
+    """Encodes args and kwargs as the trailing fields of a message. It raises PayloadError."""
     if kwargs:
         return fields(args, kwargs)
     return fields(args) if args else b""

@@ -1,4 +1,4 @@
-"""What a Service keeps across its starts, and across forks."""
+"""The state that a Service keeps across restarts and forks."""
 
 import asyncio
 import atexit
@@ -27,7 +27,7 @@ _forking = threading.Lock()
 
 
 class Owner(Protocol):
-    """What a Lifecycle needs of its Service, whose subclass may override these methods."""
+    """The members of Service that Lifecycle uses. A subclass of Service may override the methods."""
 
     instance: str
 
@@ -52,11 +52,11 @@ class Lifecycle:
         self.declared = declared
         self.autostart = autostart
         self.current: ContextVar[Invocation | Event | Lease | None] = ContextVar("wamp_service", default=None)
-        self.run = Run(settings, declared, self.current)  # the latest one, which may be yet to start
-        self.in_thread = False  # sync or autostart has started the run
+        self.run = Run(settings, declared, self.current)  # the latest Run, which may not have started yet
+        self.in_thread = False  # true if sync or autostart has started the run in a background thread
         self._given_instance = given_instance
         self._starting = threading.Lock()
-        self._process = os.getpid()  # to which the run belongs
+        self._process = os.getpid()  # the pid of the process that owns self.run
         _lifecycles.add(self)
 
     async def start(self) -> None:
@@ -83,13 +83,16 @@ class Lifecycle:
             start()
 
     def run_for_request(self) -> Run:
-        """Returns the run for an async request. It does not start on the asking loop, which may end with one view."""
+        """Returns the Run for an async request, and starts it in a background thread if autostart is set.
+
+        The caller's event loop is not used, because it may last for only one web request.
+        """
         if self.autostart:
             self.start_on_demand()
         return self.run
 
     def block(self, coroutine: Coroutine[Any, Any, Result]) -> Result:
-        """Runs a request of sync."""
+        """Runs a coroutine for Service.sync and returns its result. It starts the service if necessary."""
         try:
             self.start_on_demand()
         except BaseException:
@@ -123,7 +126,7 @@ class Lifecycle:
             raise RuntimeError("declare procedures, jobs and on_session before the Service is started")
 
     def notice_fork(self) -> None:
-        """Makes the copy in a forked process a Service that has not started. uWSGI forks without Python's hooks."""
+        """Resets the Service to not started if the process has forked. uWSGI forks without running Python's hooks."""
         if self._process == os.getpid():
             return
         with _forking:
@@ -136,7 +139,7 @@ class Lifecycle:
         if parent.task:
             _inherited.append(parent)
             parent.disown()
-            if not self.in_thread:  # a helper process of a running instance is no further instance
+            if not self.in_thread:  # a helper process of a running instance must not register its handlers again
                 self.declared = self.declared.without_handlers()
         self.settings = dataclasses.replace(self.settings, instance=_settings.instance(self._given_instance))
         self.service.instance = self.settings.instance

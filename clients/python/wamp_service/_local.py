@@ -18,10 +18,11 @@ _REQUEST = 1
 
 
 class LocalSession:
-    """Takes the place of Session for both sides of one call. Messages are converted as if they had passed a router."""
+    """Replaces Session for both caller and callee of an in-process call. Messages are encoded as for a router."""
 
     def __init__(self, begin: Callable[["LocalSession", Message], None], term: int, max_message_size: int) -> None:
-        self.abilities: dict[str, Any] = {"x_marks_refusals": True}  # no error of the handler is a refusal
+        # With this flag, an error of the handler is never mistaken for a router's refusal.
+        self.abilities: dict[str, Any] = {"x_marks_refusals": True}
         self.interrupts: dict[int, Callable[[bool], object]] = {}
         self._begin = begin
         self._term = term

@@ -24,7 +24,8 @@ _WITH_SECRET = {
     "wamp-scram": ("password", ["argon2", "passlib"]),
     "cryptosign": ("privkey", ["nacl"]),
 }
-# A JWT or a key behind a byte order mark. In any other secret the mark may count, as routers may have the same file.
+# Matches a JWT or a key after a UTF-8 byte order mark, which is then dropped. Other secrets keep the mark, because
+# routers may read the same file.
 _MARKED = {
     "ticket": re.compile(rb"\xef\xbb\xbf\s*(eyJ[\w-]*\.[\w-]+\.[\w-]+)\s*"),
     "cryptosign": re.compile(rb"\xef\xbb\xbf\s*(\w+)\s*"),
@@ -50,7 +51,7 @@ class Login:
         try:
             for module in _WITH_SECRET[self.method][1]:
                 importlib.import_module(module)
-            self.authenticator(self.secret())  # imports what this version of Autobahn needs besides
+            self.authenticator(self.secret())  # detects further missing modules that this Autobahn version needs
         except ImportError as error:
             raise ValueError(f"WAMP_AUTHMETHOD {self.method} needs autobahn[encryption,scram]: {error}") from None
         except ValueError:

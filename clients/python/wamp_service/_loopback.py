@@ -15,7 +15,7 @@ from ._session import Session
 from ._settings import Settings
 from ._transport import Protocol
 
-_Key = tuple[str, str]  # a URI and its match
+_Key = tuple[str, str]  # a URI and its match policy
 _PRECEDENCE = ("exact", "prefix", "wildcard")
 
 
@@ -30,7 +30,7 @@ class Published:
     kwargs: dict[str, Any]
     """The keyword arguments."""
     options: dict[str, Any]
-    """What PublishOptions has set."""
+    """The publication's options, under their WAMP names."""
 
 
 @dataclass(frozen=True)
@@ -47,7 +47,10 @@ class _Stored:
 
 @dataclass(frozen=True)
 class _Callee:
-    """All stand-ins share a session, so the registration takes the place of the session in addressed calls."""
+    """A registered callee.
+
+    All stand-ins share one session, so calls to a specific worker use the registration id as the session id.
+    """
 
     session: Session
     registration: int
@@ -56,42 +59,53 @@ class _Callee:
 
 @dataclass
 class _Limit:
-    """The concurrency of a registration. An invocation counts until its callee has answered, also if it is canceled."""
+    """The concurrency limit of a registration.
+
+    An invocation stays in running until its callee has answered, even if it is canceled.
+    """
 
     callee: Session
     concurrency: int
     running: set[int] = field(default_factory=set)
-    waiting: dict[int, Message] = field(default_factory=dict)  # by invocation, oldest first
+    waiting: dict[int, Message] = field(default_factory=dict)  # maps invocation ids to queued INVOCATIONs, oldest first
 
 
 class Router:
-    """Its client is the session of the test. All other sessions belong to the service under test."""
+    """An in-memory router. self.client is the test's session, and all others belong to the service under test."""
 
     def __init__(self, realistic: bool, service_attributes: dict[str, str]) -> None:
         self._service_attributes = service_attributes
         self._realistic = realistic
-        self._limits: dict[int, _Limit] = {}  # by registration
+        self._limits: dict[int, _Limit] = {}  # maps registration ids to their concurrency limits
         self.client: Session | None = None
         self.identity: dict[str, Any] = {}  # authid, authrole and attributes of the client
         self.term = 0
         self.published: list[Published] = []
-        self.undelivered = 0  # messages that no session has read yet
+        self.undelivered = 0  # the number of sent messages that their sessions have not read yet
         self._ids = itertools.count(1)
         self._callees: dict[_Key, list[_Callee]] = {}  # no list is empty; the latest callee is the last
         self._subscriptions: dict[tuple[Session, _Key], int] = {}
-        self._calls: dict[int, tuple[Session, int, Session]] = {}  # caller, request and callee by invocation
-        self._history: list[_Stored] = []  # a position is the number of events before it
-        self._beginning: int | None = None  # where a subscription without a position begins, if not at the end
+        # Maps each open invocation's id to its caller, request id and callee.
+        self._calls: dict[int, tuple[Session, int, Session]] = {}
+        self._history: list[_Stored] = []  # the stored events; a position is an index into this list
+        # The position at which a subscription without one starts; None means the end of the history.
+        self._beginning: int | None = None
 
     def connect(self, settings: Settings, serve: Serve, on_down: OnDown) -> Connection:
         return _Connection(self, settings, serve, on_down)
 
     def set_beginning(self, fixed: bool) -> None:
-        """Lets a job that begins to read a little later get the events from now on, or ends that."""
+        """Pins the default start of new subscriptions to the current position, or unpins it if fixed is false.
+
+        A job that subscribes slightly later then misses no event.
+        """
         self._beginning = len(self._history) if fixed else None
 
     def register(self, session: Session, key: _Key, instance: str) -> int:
-        """Returns a new registration. Of the earlier ones of the URI, only stand-ins with other names stay."""
+        """Registers a callee and returns the registration id.
+
+        It replaces the earlier callees of key, except stand-ins with other instance names.
+        """
         others = [each for each in self._callees.get(key, []) if each.session is session and each.instance != instance]
         callee = _Callee(session, next(self._ids), instance)
         self._callees[key] = [*others, callee]

@@ -23,14 +23,14 @@ Stopping = Callable[[], list[asyncio.Event]]
 
 # Threads that still run this long after the end of the main thread are logged.
 _EXIT_PATIENCE = 2.0
-# A KeyboardInterrupt that no signal has followed for this long is the program's own.
+# The seconds to wait for a signal after a KeyboardInterrupt. If none arrives, the program has raised the error itself.
 _SIGNAL_PATIENCE = 0.1
 # How many seconds sys.exit waits for handlers and jobs. A program may exit because one of them hangs.
 _EXIT_WAIT = 5.0
 
 
 class Startable(Protocol):
-    """What the main program needs of a Service."""
+    """The methods of Service that run_until_signal uses."""
 
     async def start(self) -> None: ...
 
@@ -43,9 +43,9 @@ class _Signals:
     def __init__(self) -> None:
         self.stop = asyncio.Event()
         self.received = False
-        # What the signals do while the program has no handler of its own. None of these raises KeyboardInterrupt.
+        # The signal handlers in effect unless the program installs its own. None of them raises KeyboardInterrupt.
         self._own_handlers: list[Any] = []
-        self._interrupt: KeyboardInterrupt | None = None  # the first one that has ended a task
+        self._interrupt: KeyboardInterrupt | None = None  # the first KeyboardInterrupt that has ended a task
         self._overdue = False  # no signal has followed _interrupt
         self._loop: asyncio.AbstractEventLoop | None = None
 
@@ -86,7 +86,7 @@ class _Signals:
         return True
 
     def raise_own_interrupt(self) -> None:
-        """Raises a KeyboardInterrupt that no signal explains. The program has raised it in order to end."""
+        """Re-raises the recorded KeyboardInterrupt if no signal has arrived: the program raised it in order to exit."""
         if self._interrupt and not self.received:
             self._overdue = True
             raise self._interrupt
@@ -114,7 +114,10 @@ def run_until_signal(
 
 
 def refuse_import_by_child() -> None:
-    """Unless it is forked, a child of multiprocessing imports the main program, and run would block that import."""
+    """Raises RuntimeError if a multiprocessing child is importing the main program.
+
+    A child that is not forked does so at its start, and run would block that import.
+    """
     if threading.current_thread() is not threading.main_thread():
         return
     multiprocessing = sys.modules.get("multiprocessing")
@@ -152,7 +155,10 @@ async def _run(
 
 
 async def _unless_stopped(start: Awaitable[Any], stop: asyncio.Event) -> None:
-    """Awaits start, and cancels it at a stop. It stays in this task, to which task groups and variables belong."""
+    """Awaits start, and cancels it when stop is set.
+
+    start runs in the current task, because task groups and context variables are bound to a task.
+    """
     task = asyncio.current_task()
     assert task
 
@@ -191,7 +197,8 @@ async def _serve(
     def on_main_done(task: "asyncio.Task[None]") -> None:
         stop.set()
         if not task.cancelled():
-            task.exception()  # after SystemExit nothing else reads it, and asyncio would log a traceback
+            # Retrieve the exception: after SystemExit nothing else does, and asyncio would log a traceback.
+            task.exception()
 
     program = None
     try:
@@ -217,7 +224,7 @@ async def _serve(
 
 
 def _prepare_for_forks(original: Any) -> None:
-    """Shields forked children, or warns that this Python does not allow it. Most programs never fork."""
+    """Protects forked children from signals, or only warns if this Python cannot, since most programs never fork."""
     try:
         from ._children import shield_children
 

@@ -1,8 +1,8 @@
 """Runs the hooks of Service.use around a handler.
 
-A hook is a generator that yields once. A plain one runs where the handler runs, because frameworks keep connections
-and transactions for each thread. That thread has its own context, so context variables are copied inward whenever the
-next hook or the handler may run on the other side.
+A hook is a generator that yields once. A synchronous hook runs where the handler runs, because frameworks keep
+connections and transactions for each thread. That thread has its own context, so context variables are copied inward
+whenever the next hook or the handler may run in another thread.
 """
 
 import asyncio
@@ -46,7 +46,7 @@ class Incoming:
 
     @property
     def attributes(self) -> dict[str, str]:
-        """What the router has verified about the caller or publisher. It is empty unless that client is disclosed."""
+        """The verified attributes of the caller or publisher. It is empty unless that client is disclosed."""
         return dict(self.details.get(f"{self._sender}_attributes") or {})
 
     @property
@@ -64,7 +64,7 @@ def check_hook(hook: Hook) -> None:
 
 
 class Chain:
-    """The way of one call or event through the hooks. handle validates the arguments and runs the handler."""
+    """Runs the hooks for one call or event. handle validates the arguments and runs the handler."""
 
     def __init__(
         self, incoming: Incoming, worker: Worker, handler: Callable[..., Any], handle: Callable[[], Awaitable[Any]]
@@ -75,7 +75,10 @@ class Chain:
         self._handler_is_async = inspect.iscoroutinefunction(handler) or inspect.isasyncgenfunction(handler)
 
     async def run(self, hooks: Sequence[Hook]) -> Any:
-        """Returns what handle returns. An error stays unless a hook raises another one, because there is no result."""
+        """Runs handle inside hooks, and returns its result.
+
+        A hook can replace an error but cannot suppress it, because there would be no result.
+        """
         if not hooks:
             return await self._handle()
         generator: Any = hooks[0](self._incoming)
@@ -106,13 +109,13 @@ class Chain:
             return await _resume_async(generator, error)
         if not in_thread:
             return _resume(generator, error)
-        # After a stream, this step waits for a place. A cancellation must not skip the hook's cleanup then.
+        # After a stream, this step waits for a thread permit. A cancellation must not skip the hook's cleanup then.
         step = asyncio.create_task(self._worker.run(functools.partial(_resume, generator, error)))
         return bool(await uninterrupted(step))
 
     @contextlib.contextmanager
     def _passing_context(self, from_thread: bool) -> Iterator[None]:
-        """Shows the variables that a hook has set to the other side."""
+        """Copies context variables from the handler's thread to the event loop, or the reverse if not from_thread."""
         of_thread = self._worker.context
         with contextlib.ExitStack() as stack:
             if of_thread is not None and from_thread:
@@ -124,7 +127,7 @@ class Chain:
 
 
 def _adopt(source: contextvars.Context) -> contextlib.ExitStack:
-    """Gives the current context the values of another one, until the result is closed."""
+    """Copies the variables of source into the current context. Closing the returned stack restores them."""
     undo = contextlib.ExitStack()
     for variable, value in source.items():
         if variable.get(_UNSET) is not value:
@@ -146,7 +149,7 @@ def _resume(generator: Any, error: BaseException | None) -> bool:
 
 
 async def _resume_async(generator: Any, error: BaseException | None) -> bool:
-    if generator.ag_frame is None:  # it has ended, and athrow would return as if it had yielded
+    if generator.ag_frame is None:  # the generator has ended, and athrow would return as if it had yielded
         return False
     try:
         if error is None:

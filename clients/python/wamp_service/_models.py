@@ -25,7 +25,7 @@ _checked: "weakref.WeakSet[type]" = weakref.WeakSet()
 
 
 def is_model(value: Any) -> bool:
-    pydantic = sys.modules.get("pydantic")  # a program that has a model has imported it
+    pydantic = sys.modules.get("pydantic")  # if pydantic is not imported, value cannot be a model
     if not pydantic:
         return False
     if isinstance(value, pydantic.BaseModel):
@@ -40,7 +40,7 @@ def exposes_input(schema: Any) -> bool:
     if not isinstance(schema, dict):
         return False
     kind = schema.get("type")
-    if not isinstance(kind, str):  # fields or choices by their names
+    if not isinstance(kind, str):  # not a schema, but a map of field or choice names to schemas
         return any(map(exposes_input, schema.values()))
     if kind in ("function-before", "function-wrap", "function-plain") or schema.get("custom_init"):
         return True
@@ -80,7 +80,10 @@ def dump(model: Any) -> Any:
 
 
 def _warn_of_bytes_as_text(kind: type[Any]) -> None:
-    """Warns of bytes that dump cannot put back. It reads the types, because an iterator can be read only once."""
+    """Warns if a model class has bytes that dump would send as text.
+
+    It inspects types and not values, because an iterator can be read only once.
+    """
     _checked.add(kind)
     parts = list(_schemas_in(kind.__pydantic_core_schema__, {}))
     definitions = {part["ref"]: part for part in parts if "ref" in part}
@@ -102,7 +105,7 @@ def _schemas_in(schema: Any, definitions: dict[str, Any]) -> Iterator[dict[str, 
         yield schema
         parts = [part for key, part in schema.items() if key not in (*_DATA, "serialization")]
         parts.append(definitions.pop(schema.get("schema_ref", ""), None))
-    elif isinstance(schema, dict):  # fields or choices by their names
+    elif isinstance(schema, dict):  # a map of field or choice names to schemas
         parts = list(schema.values())
     for part in parts:
         yield from _schemas_in(part, definitions)
@@ -113,7 +116,7 @@ def _dump_with_base64(model: Any) -> Any:
 
 
 def _with_changes(written: Any, plain: Any, own: Any) -> Any:
-    """Applies the differences between pydantic's model_dump and the program's own to what the serializer wrote."""
+    """Applies to written the differences between plain (pydantic's model_dump) and own (the program's override)."""
     if own == plain:
         return written
     values = (written, plain, own)
@@ -182,10 +185,13 @@ def _base64_serializer(kind: type[Any]) -> Any:
 
 
 class _Twin(type):
-    """Stands for a class in a schema. In a union, it leaves a subclass's values to the twin of that subclass."""
+    """Replaces a class in a schema, so that pydantic does not reuse the class's serializer.
+
+    An instance of a subclass that has its own proxy matches only that proxy, which matters in a union.
+    """
 
     original: type
-    originals: set[type]  # of all twins in the schema
+    originals: set[type]  # all classes that proxies replace in the schema
 
     def __instancecheck__(cls, value: object) -> bool:
         return type(value) is cls.original if type(value) in cls.originals else isinstance(value, cls.original)
@@ -194,14 +200,14 @@ class _Twin(type):
 def _with_base64(schema: Any, replaced: set[type] | None) -> Any:
     """Returns a copy of a core schema, or of a part of one, in which every class writes bytes as base64.
 
-    Unless replaced is None, each class is added to it and replaced with a twin.
+    Unless replaced is None, each class is added to it and replaced with a _ClassProxy.
     """
     if isinstance(schema, list | tuple):
         return type(schema)(_with_base64(part, replaced) for part in schema)
     if not isinstance(schema, dict):
         return schema
     kind = schema.get("type")
-    if not isinstance(kind, str):  # fields or choices by their names
+    if not isinstance(kind, str):  # not a schema, but a map of field or choice names to schemas
         return {name: _with_base64(part, replaced) for name, part in schema.items()}
     copy = {key: part if key in _DATA else _with_base64(part, replaced) for key, part in schema.items()}
     if kind in ("model", "dataclass", "typed-dict"):
@@ -215,7 +221,7 @@ def _with_base64(schema: Any, replaced: set[type] | None) -> Any:
 
 
 def _with_models_dumped(value: Any) -> Any:
-    """Converts the models in a value without a declared type, for which pydantic would take their own serializers."""
+    """Dumps the models inside an untyped value. pydantic would use their own serializers, without base64."""
     if isinstance(value, dict):
         return {key: _with_models_dumped(item) for key, item in value.items()}
     if isinstance(value, list | tuple):

@@ -1,7 +1,7 @@
 """Finds the options among the arguments of a call or publication.
 
-Options are known by their type, so that no keyword is reserved. A keyword that only looks like an option stays data,
-because an application may mean it so, and causes a warning.
+Options are recognized by their type, so that no keyword is reserved. A keyword that only looks like an option stays
+data, because an application may mean it so, and causes a warning.
 """
 
 import dataclasses
@@ -16,7 +16,7 @@ from ._tasks import log
 # Keywords can come from a program's input, so the number of warnings needs a bound.
 _MAX_WARNINGS = 1000
 _warned: set[str] = set()
-# WAMP leaves such names to implementations (basic profile, "Extensibility").
+# The option names that WAMP leaves to implementations (basic profile, "Extensibility").
 _CUSTOM_NAME = re.compile(r"_[a-z0-9_]{3,}")
 _RESERVED_NAMES = ("_term", "_traceparent", "_tracestate")
 
@@ -24,7 +24,7 @@ _RESERVED_NAMES = ("_term", "_traceparent", "_tracestate")
 class Options:
     """The base of CallOptions and PublishOptions."""
 
-    _request: ClassVar[str]  # what takes these options, for errors
+    _request: ClassVar[str]  # the name of the operation that accepts these options, for error messages
 
     def _to_wamp(self) -> dict[str, Any]:
         """Returns the options that are set, under their names in WAMP."""
@@ -86,9 +86,11 @@ def _copy_custom(given: Mapping[str, str]) -> dict[str, str]:
     return dict(given)
 
 
-# instance and custom are missing here: they are usual names for data.
+# Maps keywords that look like call options to fields of CallOptions. instance and custom are omitted, because they are
+# common names for data.
 _CALL_FIELDS = {"rkey": "routing_key", "routing_key": "routing_key", "disclose_me": "disclose_me"}
-# PublishOptions is missing here: a program may pass it to a procedure that publishes.
+# The types that are never sent as arguments. The package's PublishOptions is omitted, because a program may pass it to
+# a procedure that publishes.
 _NEVER_DATA = (CallOptions, types.CallOptions, types.PublishOptions)
 
 

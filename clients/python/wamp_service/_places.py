@@ -1,12 +1,12 @@
-"""Decides when a synchronous function may run.
+"""Limits how many synchronous functions run at once.
 
-A function needs one of `limit` places, and keeps it while it waits for a call. That call can lead back to a function
-which needs a place too. Two rules prevent a deadlock:
+A function needs one of `limit` permits, and keeps it while it waits for a call. That call can lead back to a function
+which needs a permit too. Two rules prevent a deadlock:
 
-- If the call stays in this process, the callee borrows the place of the function that waits for it.
+- If the call stays in this process, the callee borrows the permit of the function that waits for it.
 - A call that comes back through another process cannot be recognized. So when all functions wait for calls, and none
-  has begun or ended for _STALL seconds, each handler that has no place gets a spare one until its queue is empty.
-  A limit of 1 has no spare places, because programs use it as a lock.
+  has begun or ended for _STALL seconds, each handler that has no permit gets a spare one until its queue is empty. A
+  limit of 1 has no spare permits, because programs use it as a lock.
 """
 
 import asyncio
@@ -20,18 +20,19 @@ from contextlib import AbstractContextManager
 from ._tasks import log
 
 _STALL = 2.0
-# A wait of this many seconds for a place is logged, at most once in _WARNING_INTERVAL.
+# A wait of this many seconds for a permit is logged, at most once in _WARNING_INTERVAL.
 _LONG_WAIT = 3.0
 _WARNING_INTERVAL = 60.0
 
-# The turns whose threads wait for the asking code, the innermost one last.
+# The permit claims of the threads that are blocked on the code in the current context, innermost last.
 _waiting: contextvars.ContextVar[tuple["Turn", ...]] = contextvars.ContextVar("wamp_service_waiting", default=())
-# The value of _waiting for each open call that a thread waits for, by transaction hash. Nested calls can share a hash.
+# Maps a transaction hash to the value of _waiting for each open call that blocks a thread. Nested calls can share a
+# hash.
 _awaited: dict[str, list[tuple["Turn", ...]]] = {}
 
 
 class _Queue:
-    """Free places, and the turns that wait for one in the order of their arrival."""
+    """A count of free permits, and a FIFO queue of the claims that wait for a permit."""
 
     def __init__(self, limit: int) -> None:
         self.free = limit
@@ -46,13 +47,13 @@ class _Queue:
 
 
 class Turn:
-    """One run of a function, from its wait for a place to its end."""
+    """The claim to a thread permit for one run of a function: first queued, then admitted, then ended."""
 
     def __init__(self, places: "Places", owner: object) -> None:
         self.places = places
         self.owner = owner
-        self.loan = _Queue(1)  # this turn's place, for the calls that it waits for
-        self.source: _Queue | None = None  # where the place came from; None before the beginning and after the end
+        self.loan = _Queue(1)  # lends this claim's permit to the callees that its function waits for
+        self.source: _Queue | None = None  # the queue that granted the permit; None while no permit is held
         self.admitted = asyncio.Event()
         self.queued_at = 0.0
         self._queues: list[_Queue] = []
@@ -80,7 +81,7 @@ class Turn:
             source.release()
 
     def enter_thread(self, outer: tuple["Turn", ...]) -> None:
-        """Marks the calls that are made in the current context as awaited by this turn, and by the outer ones."""
+        """Records that calls from the current context block this claim's thread, and the threads of outer."""
         _waiting.set((*outer, self))
 
     def _dequeue(self) -> None:
@@ -90,25 +91,26 @@ class Turn:
 
 
 class StreamLender(Turn):
-    """Lends a reader's place to the callee of its stream, but only while the reader waits for an item.
+    """Lends a reader's thread permit to the callee of its stream, but only while the reader waits for an item.
 
-    The reader's own turn cannot do that: the reader runs between two items, and a generator has a turn for each step.
+    The reader's own claim cannot lend it: the reader runs between two items, and a generator makes a new claim for each
+    step.
     """
 
     def __init__(self, reader: Turn) -> None:
         super().__init__(reader.places, reader.owner)
-        self.source = reader.source  # a turn without a source lends nothing
+        self.source = reader.source  # Permits.request ignores a lender without a source
         self.loan.free = 0
 
     @classmethod
     def for_reader(cls) -> "StreamLender | None":
-        """Returns a lender for the thread that waits for the asking code, or None if that thread has no place."""
+        """Returns a lender for the thread that is blocked on the current context, or None if it has no permit."""
         turns = _waiting.get()
         return cls(turns[-1]) if turns else None
 
     @contextlib.asynccontextmanager
     async def lending(self) -> AsyncIterator[None]:
-        """Encloses the wait for one item. Unless the stream fails, it ends when the reader has its place back."""
+        """Lends the permit during the wait for one item. Unless the stream fails, the exit waits to get it back."""
         turns = _waiting.get()
         _waiting.set((*turns, self))
         self.loan.release()
@@ -130,20 +132,24 @@ class StreamLender(Turn):
 
 
 class Places:
-    """The places of one pool of threads. Its methods run on the event loop."""
+    """The permits that limit the running functions of one thread pool. Its methods run on the event loop."""
 
     def __init__(self, limit: int) -> None:
         self.running: set[Turn] = set()
-        self.changed = 0.0  # when a turn last began or ended
+        self.changed = 0.0  # the monotonic time at which a claim was last admitted or ended
         self._shared = _Queue(limit)
-        self._spare: dict[object, _Queue] = collections.defaultdict(lambda: _Queue(0))  # by owner
+        # Maps each handler to its queue for a spare permit.
+        self._spare: dict[object, _Queue] = collections.defaultdict(lambda: _Queue(0))
         self._has_spares = limit > 1
         self._timer: asyncio.TimerHandle | None = None
         self._limit = limit
         self._watching = False  # _watch_waits is scheduled
 
     def request(self, owner: object, outer: tuple[Turn, ...]) -> Turn:
-        """Returns a turn that is admitted or waits. outer has the turns that wait for it. The caller has to end it."""
+        """Returns an admitted or queued claim to a permit, which the caller must end.
+
+        outer lists the claims of the threads that are blocked on this function, and may lend their permit.
+        """
         turn = Turn(self, owner)
         lenders = [lender for lender in outer if lender.places is self and lender.source]
         queues = [self._shared, lenders[-1].loan] if lenders else [self._shared]
@@ -187,7 +193,10 @@ class Places:
 
 
 def inherit(transaction_hash: str | None) -> tuple[Turn, ...]:
-    """Returns the turns that wait for an invocation, and marks the calls of its handler as awaited by them too."""
+    """Returns the permit claims of the threads that are blocked on the call with this hash.
+
+    It records that calls from the current context block those threads too.
+    """
     calls = _awaited.get(transaction_hash or "")
     if not calls:
         return ()
@@ -197,7 +206,7 @@ def inherit(transaction_hash: str | None) -> tuple[Turn, ...]:
 
 
 def waiting_for(transaction_hash: str) -> AbstractContextManager[None]:
-    """Encloses a call, so that its callee can borrow a place if a thread waits for it."""
+    """Returns a context manager for a call, within which the callee can borrow the blocked thread's permit."""
     turns = _waiting.get()
     return _record(transaction_hash, turns) if turns else contextlib.nullcontext()
 

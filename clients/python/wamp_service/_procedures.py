@@ -28,7 +28,7 @@ from ._uris import is_uri
 
 _RUNTIME_ERROR = "wamp.error.runtime_error"
 _END = object()
-# The text of an encoder's or validator's error can quote the value, whatever its size.
+# The maximum characters of an error text. An encoder's or validator's error can quote a value of any size.
 _MAX_TEXT = 300
 
 
@@ -41,7 +41,7 @@ class Invocation:
     term: int
     """The term in which the router delivered the call, or 0 if the procedure has none."""
     transaction_hash: str | None
-    """The same in each attempt of a call."""
+    """An identifier that is the same in each attempt of a call."""
     details: dict[str, Any]
     """All details of the INVOCATION, such as caller_authid."""
     canceled: bool = False
@@ -62,7 +62,7 @@ class Invocation:
 
     @property
     def attributes(self) -> dict[str, str]:
-        """What the router has verified about the caller. It is empty unless the caller is disclosed."""
+        """The caller's attributes, as verified by the router. It is empty unless the caller is disclosed."""
         return dict(self.details.get("caller_attributes") or {})
 
 
@@ -71,11 +71,11 @@ class ProcedureDeclaration:
     uri: str
     match: str
     handler: Callable[..., Any]
-    options: dict[str, Any]  # of REGISTER
+    options: dict[str, Any]  # the options of REGISTER
 
 
 class _Execution:
-    """A handler's work on one invocation."""
+    """The state of a running handler for one invocation."""
 
     def __init__(self, invocation: Invocation, grace_period: float) -> None:
         self.invocation = invocation
@@ -107,7 +107,7 @@ class Procedure:
         self._parameters = Parameters(self.uri, self._handler) if runtime.validate else None
         self._convert_result = result_converter(self.uri, self._handler) if runtime.validate_results else None
         self._runtime = runtime
-        self._session: Session | None = None  # to which _registration belongs
+        self._session: Session | None = None  # the session in which _registration is valid
         self._registration = 0
         self._opening: Request | None = None  # the latest REGISTER
         self._refused_without_lease: Session | None = None
@@ -124,7 +124,7 @@ class Procedure:
         return self._session is session and self._registration in session.callees
 
     def can_have_no_lease(self, session: Session) -> bool:
-        """Reports whether the router has said so, when it refused the latest REGISTER of the session."""
+        """Reports whether the router refused the session's latest REGISTER with the detail x_no_lease."""
         return self._refused_without_lease is session
 
     def attach(self, session: Session, registration: int) -> None:
@@ -159,7 +159,7 @@ class Procedure:
         invocation = Invocation(procedure, details.get("_term", 0), details.get("transaction_hash"), details)
         execution = _Execution(invocation, self._runtime.grace_period)
         task = asyncio.create_task(self._answer(session, msg, execution))
-        self._runtime.running[task] = self.uri  # spawn would add a second callback to each call
+        self._runtime.running[task] = self.uri  # not Runtime.spawn, which would add a second callback to each call
         execution.task = task
         session.interrupts[request] = execution.interrupt
 
@@ -239,7 +239,7 @@ class Procedure:
         if isinstance(error, PayloadError):
             return error.error
         if isinstance(error, CallError) and error.error.startswith("wamp."):
-            # The URI describes the handler's own call. The caller must not take it for the fate of this one.
+            # The URI is from a nested call that the handler made. The caller must not mistake it for its own outcome.
             return _RUNTIME_ERROR
         if isinstance(error, ApplicationError) and is_uri(error.error):
             return cast(str, error.error)
@@ -268,7 +268,7 @@ class Procedure:
 
     def _is_mismatch(self, msg: Message, error: TypeError) -> bool:
         """Reports whether an error means that the arguments of a call do not fit the handler's parameters."""
-        if self._parameters:  # they know aliases, and raise MismatchError for arguments that do not fit
+        if self._parameters:  # Parameters.convert handles aliases, and raises MismatchError instead
             return False
         args, kwargs = _json.arguments(msg, 4)
         try:
@@ -288,10 +288,13 @@ class Procedure:
 async def _stream(
     session: Session | LocalSession, request: int, invocation: Invocation, items: AsyncGenerator[Any, Any]
 ) -> bytes:
-    """Sends each item as a partial result. A caller that takes none gets a list of all items, if that fits."""
+    """Sends each item as a partial result, and returns the fields of the final YIELD.
+
+    A caller without receive_progress gets a list of all items, if that fits into a message.
+    """
     progressive = invocation.details.get("receive_progress")
     collected = []
-    size = 0  # of collected in JSON. It is an estimate, because an item can change after it was yielded
+    size = 0  # the JSON size of collected; an estimate, because an item can change after it was yielded
     async with contextlib.aclosing(items):
         if invocation.canceled:  # the session ended while the handler was preparing the generator
             raise asyncio.CancelledError

@@ -21,7 +21,7 @@ class Program:
     """One run of a main function."""
 
     def __init__(self, signaled: Callable[[], bool]) -> None:
-        self.failure: BaseException | None = None  # the latest error during which main has called stop
+        self.failure: BaseException | None = None  # the exception that was being handled when main last called stop
         self._signaled = signaled
 
     async def run(self, main: Awaitable[Any]) -> None:
@@ -47,7 +47,7 @@ class Program:
 
 
 def note_stop(already_stopping: bool) -> None:
-    """Records the error during which main stops a service, unless an earlier stop has caused it."""
+    """Records the exception being handled when main calls stop, unless an earlier stop has caused it."""
     program = _current.get()
     error = sys.exc_info()[1]
     if program and error and not (already_stopping and _is_not_connected(error)):

@@ -5,18 +5,22 @@ from collections.abc import Callable
 
 Entry = dict[str, object]
 
-# Routers show a gap for this many seconds, and the next router does not know of it.
+# The seconds for which a gap in the events is reported. Routers show it that long, and after a reconnect the new router
+# has no record of it.
 _GAP_REPORTED_FOR = 300
-# Routers read no more, and a request for the lease must stay small.
+# The maximum entries in a report. Routers ignore further ones, and a lease request must stay small.
 _MAX_ENTRIES = 32
 
 
 class Progress:
-    """The readings of a Service, and their recent gaps. It outlives leases and sessions."""
+    """Tracks the topics that a Service's jobs read, and recent gaps in their events.
+
+    It outlives leases and sessions.
+    """
 
     def __init__(self) -> None:
         self.readings: list[Callable[[], Entry]] = []
-        # By topic and match, the time for each of the fields gap_ago and loss_ago.
+        # Maps (topic, match) to the monotonic times of the last gap ("gap_ago") and the last proven loss ("loss_ago").
         self._gaps: dict[tuple[str, str], dict[str, float]] = {}
 
     def note_gap(self, topic: str, match: str, lost: bool) -> None:
@@ -26,7 +30,7 @@ class Progress:
             times["loss_ago"] = times["gap_ago"]
 
     def report(self) -> list[Entry]:
-        """Returns the argument reading of a request about the lease."""
+        """Returns the value of the keyword argument "reading" for a lease request."""
         now = time.monotonic()
         self._gaps = {key: times for key, times in self._gaps.items() if now - times["gap_ago"] < _GAP_REPORTED_FOR}
         entries: list[Entry] = []

@@ -17,7 +17,7 @@ _STATUS = re.compile(rb"HTTP/1\.\d (\d{3}[ -~]{0,100})")
 
 
 class Proxy:
-    """An HTTP proxy. Its text has no password, but the ValueError for a bad URL may quote it."""
+    """An HTTP proxy. str() omits the password, but the ValueError for a bad URL may quote it."""
 
     def __init__(self, address: str) -> None:
         url = urlsplit(address)
@@ -65,7 +65,10 @@ class Proxy:
 
 
 async def _read_status(sock: socket.socket) -> str:
-    """Reads the head of an answer. A router does not send first, so no byte of the tunnel can follow yet."""
+    """Reads the proxy's response header and returns its status.
+
+    A router never sends first, so this cannot consume bytes of the tunnel.
+    """
     head = b""
     while not _END_OF_HEAD.search(head):
         if len(head) > _MAX_HEAD:

@@ -1,4 +1,4 @@
-"""Publishes events, and repeats those that no router has published."""
+"""Publishes events, and retries a publication if it is certain that no router has published it."""
 
 import asyncio
 import dataclasses
@@ -48,7 +48,7 @@ class PublishOptions(Options):
     exclude_attributes: Mapping[str, Sequence[str]] | None = None
     """Subscribers with one of these values of any attribute do not get the event."""
 
-    if not TYPE_CHECKING:  # the signature is that of __init__
+    if not TYPE_CHECKING:  # type checkers should see the signature of __init__
 
         def __new__(cls, *_: Any, **given: Any) -> "PublishOptions":
             _warn_of_none(given)  # __post_init__ cannot tell a given None from the default
@@ -78,7 +78,7 @@ class PublishOptions(Options):
     def _field_for(keyword: str) -> str | None:
         if not keyword.startswith(("retain", "eligible", "exclude")):
             return None
-        name = re.sub("([A-Z])", r"_\1", keyword).lower()  # JavaScript's spelling
+        name = re.sub("([A-Z])", r"_\1", keyword).lower()  # also recognize JavaScript's camelCase names
         if name in _FIELDS:
             return name
         return next((field for field, prefix in _ATTRIBUTE_PREFIXES.items() if name.startswith(prefix)), None)
@@ -125,7 +125,7 @@ def _checked_attributes(field: str, value: Any) -> dict[str, list[str]]:
 
 
 class Publication:
-    """One event with its latest attempt."""
+    """An event to publish, with the session and answer of the latest attempt to send it."""
 
     def __init__(self, topic: str, args: Sequence[Any], kwargs: Mapping[str, Any]) -> None:
         check_uri(topic)
@@ -158,8 +158,8 @@ class Publisher:
 
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
-        self._open: dict[Publication, None] = {}  # in the order of their beginning
-        self._session: Session | None = None  # of the latest attempt
+        self._open: dict[Publication, None] = {}  # the unfinished publications, oldest first
+        self._session: Session | None = None  # the session of the latest attempt
 
     async def publish(self, publication: Publication) -> None:
         with _traces.sending(publication.topic, "PRODUCER", self._connection.address) as trace:
@@ -171,7 +171,7 @@ class Publisher:
                 del self._open[publication]
 
     async def _repeat(self, publication: Publication) -> None:
-        """Repeats end DEFAULT_TIMEOUT after the first failure."""
+        """Sends publication until a router accepts it. Retries end DEFAULT_TIMEOUT after the first failure."""
         deadline = None
         while True:
             if publication.unsent:
@@ -186,11 +186,11 @@ class Publisher:
             deadline = deadline or time.monotonic() + DEFAULT_TIMEOUT
 
     async def _send(self, publication: Publication, deadline: float) -> None:
-        if publication.session:  # it may still be closing
+        if publication.session:  # the previous attempt's session may still be closing
             await wait_any(publication.session.ended, timeout=deadline - time.monotonic())
         session = await self._connection.wait(deadline - time.monotonic())
         if session and time.monotonic() < deadline:
-            # The first one to find a new session sends all that wait, whichever task wakes first.
+            # The first task to get a new session sends all waiting publications, which keeps their order.
             for waiting in [publication] if session is self._session else self._open:
                 waiting.send(session)
             self._session = session

@@ -1,6 +1,6 @@
 """Lets a job read a topic from a position.
 
-Each reading has a session of its own. The service's session could not start a topic at another position than its
+Each Reader has a session of its own. The service's session could not start a topic at another position than its
 handlers do, and would not get the events that the service itself publishes.
 """
 
@@ -25,7 +25,10 @@ _UNAVAILABLE_PAUSE = 0.5
 
 
 class Reader(Inbox):
-    """One reading of a topic. Its methods run on the service's event loop."""
+    """The subscription and queue behind one iteration of Service.events.
+
+    Its methods run on the service's event loop.
+    """
 
     def __init__(self, uri: str, match: str, position: str, lease: Lease, limit: int) -> None:
         super().__init__(uri, limit, resumes=True, retained=False, reports_drops=True)
@@ -36,11 +39,11 @@ class Reader(Inbox):
         self._changed = asyncio.Event()
         self._error: CallError | None = None
         self._heard = False  # the router has sent an event or notice
-        self._settled = False  # the subscription needs no request
+        self._settled = False  # true while no SUBSCRIBE or UNSUBSCRIBE is due
         self._waiting = False  # the job waits for an event
         self._match = match
-        self._handled = position  # behind all that the job has handled
-        self._in_hand: Event | None = None  # what the job is handling
+        self._handled = position  # the history position up to which the job has handled all events
+        self._in_hand: Event | None = None  # the event that the job is handling
         self._topic = Topic(uri, match, self._changed.set)
         self._topic.add(self, position)
 
@@ -70,7 +73,7 @@ class Reader(Inbox):
         self._lease._progress.note_gap(self.uri, self._match, lost=True)
 
     async def run(self, connect: Callable[[Serve, OnDown], Connection]) -> None:
-        """Keeps the session open until the reading or the lease ends."""
+        """Keeps the reader's session open until the reader is closed or the job has to return."""
         connection = connect(self._serve, self._on_down)
         self.connection = connection
         connecting = asyncio.create_task(connection.run())
@@ -134,7 +137,7 @@ class Reader(Inbox):
 
 
 class Host(Protocol):
-    """What a reading needs of the Run in which it takes place."""
+    """The members of Run that Events uses."""
 
     loop: asyncio.AbstractEventLoop | None
     runtime: Runtime
@@ -152,7 +155,7 @@ class Events:
     _lease: Lease
     _topic: str
     _match: str
-    _position: str  # behind all that the job has got
+    _position: str  # the history position of the last event or notice passed to the job
     _on_gap: Callable[[], Any] | None
     _on_position: Callable[[str], Any] | None
 
@@ -193,7 +196,10 @@ class Events:
         return reader
 
     def _notify(self, notice: Event) -> Iterator[Any]:
-        """Calls the job's functions, and yields their results. A gap comes first, so that no crash can hide it."""
+        """Calls on_gap and on_position for a notice, and yields their results.
+
+        on_gap runs before the position is saved, so that a crash cannot hide the gap.
+        """
         if notice.details["_notice"] == "gap":
             if self._on_gap:
                 yield self._on_gap()

@@ -21,7 +21,8 @@ class RefusalLog:
         if now < self._next:
             self._omitted += 1
             return
-        line = text if text.isprintable() else repr(text)  # the sender chooses the names of keyword arguments
+        # Escape control characters, because the sender chooses the names of keyword arguments.
+        line = text if text.isprintable() else repr(text)
         log.log(self._level, "%s%s", line, f" ({self._omitted} more were not logged)" if self._omitted else "")
         self._next = now + _INTERVAL
         self._omitted = 0

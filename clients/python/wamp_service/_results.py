@@ -1,4 +1,4 @@
-"""Holds the result of a handler to its annotation, with pydantic."""
+"""Validates a handler's result against its return annotation, with pydantic."""
 
 import collections.abc
 import inspect
@@ -35,7 +35,7 @@ def awaited(annotation: Any) -> Any:
 
 
 def result_converter(uri: str, handler: Callable[..., Any]) -> Callable[[Any], Any] | None:
-    """Returns a function that converts a result or raises PayloadError, or None if describe gives it no type."""
+    """Returns a function that converts a result or raises PayloadError, or None for streams and untyped results."""
     pydantic = require_pydantic("validate_results")
     if is_generator(handler):
         return None

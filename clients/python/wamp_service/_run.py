@@ -1,4 +1,4 @@
-"""The time from one start of a Service to its stop."""
+"""Runs a Service from one start to its stop."""
 
 import asyncio
 import contextlib
@@ -33,13 +33,13 @@ _MAX_BACKOFF = 2.0
 _MAX_STEP_BACKOFF = 30.0
 # A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
 _STOPPED_PAUSE = 0.1
-# A stopping service checks this often what it waits for.
+# The interval in seconds at which a slow stop checks and logs the jobs or handlers that delay it.
 _STOP_CHECK = 5.0
 
 
 @dataclass
 class Declarations:
-    """What each run of a Service serves."""
+    """The handlers, jobs and options declared on a Service, which all its runs share."""
 
     validate: bool
     threads: int
@@ -50,7 +50,7 @@ class Declarations:
     procedures: dict[tuple[str, str], ProcedureDeclaration] = field(default_factory=dict)  # by URI and match
     subscriptions: dict[tuple[str, str], list[SubscriptionDeclaration]] = field(default_factory=dict)
     jobs: list[Callable[[Lease], Any]] = field(default_factory=list)
-    steps: list[Callable[[], Any]] = field(default_factory=list)  # for each new session
+    steps: list[Callable[[], Any]] = field(default_factory=list)  # the functions of on_session
     listeners: list[Listener] = field(default_factory=list)
 
     @property
@@ -88,7 +88,8 @@ class Run:
         self.ready = asyncio.Event()
         self.stopping = asyncio.Event()
         self.readers: dict[asyncio.Task[None], Reader] = {}
-        self.steps: set[asyncio.Task[None]] = set()  # one for each session. A stop does not wait for them
+        # The tasks that run the on_session functions, one for each session. A stop does not wait for them.
+        self.steps: set[asyncio.Task[None]] = set()
         self._settings = settings
         self._declarations = declared
         self._connect = connect
@@ -97,10 +98,10 @@ class Run:
         self._changed = asyncio.Event()  # a topic needs a SUBSCRIBE or UNSUBSCRIBE
         self.subscriptions = Subscriptions(self._changed.set)
         self._jobs: Jobs | None = None
-        self._requests = 0  # the open calls, streams and publications
-        self._requests_ended = asyncio.Event()  # set when the last one ends after _closed
-        self._jobs_returned = False  # set by a stop, also if there are no jobs
-        self._unregistered = False  # from the moment at which a stopping service begins to unregister
+        self._requests = 0  # the number of open calls, streams and publications
+        self._requests_ended = asyncio.Event()  # set when the last open request ends after _closed
+        self._jobs_returned = False  # true once a stop has finished waiting for the jobs, if any
+        self._unregistered = False  # true once a stopping service has begun to unregister
         self._closed = False  # jobs and handlers have finished, and new calls are refused
 
     @property
@@ -119,15 +120,16 @@ class Run:
         if declared.jobs:
             jobs = [Job(function) for function in declared.jobs]
             self._jobs = Jobs(jobs, list(self._procedures.values()), self.runtime.current, self.stopping)
-        self.status.state = "connecting"  # the listeners are called on the loop
+        # Not status.set, because listeners must run on the event loop. _run notifies them.
+        self.status.state = "connecting"
         self.loop = loop
         self.task = loop.create_task(self._run())
 
     async def stop(self) -> None:
         self.stopping.set()
         asking = {asyncio.current_task()}
-        self.status.running -= asking  # a listener that stops the service waits for the run
-        self.steps -= asking  # and a step that does so outlasts its session
+        self.status.running -= asking  # a listener that calls stop waits for the run, so the run must not wait for it
+        self.steps -= asking  # an on_session step that calls stop must not be canceled with its session
         if self.task and self.active:
             await asyncio.shield(self.task)
 
@@ -219,12 +221,15 @@ class Run:
             self.runtime.threads.close()
             self.status.set("stopped")
         await self._wait_for_handlers()
-        await asyncio.sleep(0)  # the listeners begin, and may call stop
+        await asyncio.sleep(0)  # lets async listeners start, which may call stop
         if self.status.running:
             await asyncio.wait(self.status.running)
 
     async def _explain_slow_stop(self) -> None:
-        """Logs what a stop waits for, and again when that changes. A handler that awaits stop would hang silently."""
+        """Logs the jobs or handlers that delay a stop, at each change.
+
+        Otherwise a handler that awaits stop would hang silently.
+        """
         await self.stopping.wait()
         logged = ""
         while True:
@@ -242,7 +247,7 @@ class Run:
         return f"the handlers of {', '.join(uris)}" if uris else ""
 
     async def _hand_over(self) -> None:
-        """Serves on until a standby has taken over. Without one, the router answers at once."""
+        """Asks the router for a handover, and waits until a standby is active. Without one, it returns at once."""
         session = self.connection.session
         if session and session.callees and session.dealer_has("service_leave"):
             with contextlib.suppress(CallError):  # unregistering hands over too, with a longer pause
@@ -271,7 +276,7 @@ class Run:
             await asyncio.wait(self.runtime.running)
 
     async def _serve(self, session: Session) -> None:
-        """Registers and subscribes everything, and again what the router has refused or removed."""
+        """Registers all procedures and subscribes to all topics, and retries any that the router refuses or revokes."""
         backoff = _FIRST_BACKOFF
         refusals: dict[Procedure | Topic, str] = {}  # the URI of each handler's last refusal
         stepping = None
@@ -281,7 +286,7 @@ class Run:
             session.hold.end()
         try:
             while not self.stopping.is_set():
-                missing = self._missing(session)  # it reads session.revoked
+                missing = self._missing(session)  # reads session.revoked, so it must precede the clear
                 session.revoked.clear()
                 self._changed.clear()
                 refusals = {handler: refusals[handler] for handler in missing if handler in refusals}
@@ -340,7 +345,7 @@ class Run:
         return True
 
     def _offer(self, session: Session, refusals: dict[Procedure | Topic, str]) -> None:
-        """Lets the jobs ask for the lease, unless a registration is only delayed."""
+        """Lets the jobs request the lease, unless a registration was refused temporarily with UNAVAILABLE."""
         if self._jobs and all(p.is_open(session) or refusals.get(p) != UNAVAILABLE for p in self._procedures.values()):
             self._jobs.offer(session)
 

@@ -1,4 +1,4 @@
-"""What the handlers of one run of a Service share."""
+"""The settings and state that all handlers of one run of a Service share."""
 
 import asyncio
 from collections.abc import Callable, Coroutine
@@ -16,14 +16,14 @@ class Runtime:
     max_backlog: int
     grace_period: float
     threads: Threads
-    current: ContextVar[Any]  # the Invocation, Event or Lease of the asking code
+    current: ContextVar[Any]  # the Invocation, Event or Lease of the running handler or job
     validate_results: bool
     hooks: list[Hook]
-    address: Callable[[], str | None]  # returns that of the router, for spans
-    # Gets the errors that no caller sees, after they were logged. The test client raises them, so call it from a
-    # coroutine that returns next: assertRaises closes the coroutines in a traceback.
+    address: Callable[[], str | None]  # returns the router's address, for spans
+    # Called with each logged error that reaches no caller. The test client re-raises these errors, and assertRaises
+    # closes the coroutines in a traceback. So call it only from a coroutine that is about to return.
     on_failure: Callable[[Exception], None] = lambda _: None
-    # A stopping service waits for these tasks. Each has the URI of its procedure or topic.
+    # Maps each running handler's task to the URI of its procedure or topic. A stopping service waits for these tasks.
     running: dict[asyncio.Task[None], str] = field(default_factory=dict)
 
     def spawn(self, uri: str, coroutine: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":

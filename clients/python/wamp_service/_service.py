@@ -45,7 +45,7 @@ StateListener = TypeVar("StateListener", bound=Listener)
 
 
 class Subscription:
-    """What Service.subscribe returns: a decorator for the handler, and the way to end the subscription."""
+    """The result of Service.subscribe: a decorator for the handler, with a method to end the subscription."""
 
     def __init__(self, lifecycle: Lifecycle, declare: Callable[[Callable[..., Any]], SubscriptionDeclaration]) -> None:
         self._lifecycle = lifecycle
@@ -65,7 +65,7 @@ class Subscription:
 
 
 class _Computed(Generic[Result]):
-    """A property without a setter that an attribute can hide. Programs keep their own data in `service.state`."""
+    """A read-only property that an instance attribute can shadow. Some programs assign to `service.state`."""
 
     def __init__(self, get: Callable[[Any], Result]) -> None:
         self._get = get
@@ -229,7 +229,8 @@ class Service:
     ) -> Subscription:
         """Returns a decorator that subscribes a handler in each session. The handler gets one event at a time.
 
-        It works at any time, and `ready` waits until the router has accepted it. Every instance gets every event.
+        You can subscribe at any time, and `ready` waits until the router has accepted the subscription. Every instance
+        gets every event.
 
         Args:
             topic: The topic's URI.
@@ -408,7 +409,8 @@ class Service:
         """Calls each worker of a pool at the same time, and returns an Outcome for each that is registered now.
 
         It raises CallError only if it has called no worker, for example because there is none. The arguments are those
-        of `call`, and the timeout limits the whole. Each worker's transaction hash ends in a dot and its session.
+        of `call`, and the timeout limits all calls together. Each worker's transaction hash ends in a dot and its
+        session id.
         """
         convert = take_converter(uri, more)
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
@@ -491,7 +493,7 @@ class Service:
         if loop and not loop.is_closed() and loop is not running_loop():
             return block_on(loop, coroutine)
         if loop and not running_loop():
-            return asyncio.run(coroutine)  # it fails as each request of a stopped service does
+            return asyncio.run(coroutine)  # the loop is closed, so a request fails with the error of a stopped service
         coroutine.close()
         raise RuntimeError(
             "a blocking call needs a running Service, and a thread other than its event loop's; use await"
@@ -499,7 +501,7 @@ class Service:
 
     @property
     def term(self) -> int:
-        """The fencing token of the call or job that is asking, or 0 for a procedure without terms."""
+        """The fencing token of the current call or job, or 0 for a procedure without terms."""
         current = self._wamp_service.current.get()
         if not isinstance(current, Invocation | Lease):
             raise RuntimeError("term is available only in a procedure handler or job of this Service")
@@ -507,7 +509,7 @@ class Service:
 
     @property
     def invocation(self) -> Invocation:
-        """The call that the asking handler is answering."""
+        """The call that the current handler is answering."""
         current = self._wamp_service.current.get()
         if not isinstance(current, Invocation):
             raise RuntimeError("invocation is available only in a procedure handler of this Service")
@@ -515,7 +517,7 @@ class Service:
 
     @property
     def event(self) -> Event:
-        """The event that the asking handler is processing."""
+        """The event that the current handler is processing."""
         current = self._wamp_service.current.get()
         if not isinstance(current, Event):
             raise RuntimeError("event is available only in an event handler of this Service")
@@ -523,9 +525,9 @@ class Service:
 
     @property
     def session(self) -> ApplicationSession | None:
-        """Autobahn's session, or None while there is none. What you register with it ends with it.
+        """Autobahn's session, or None while there is none. Registrations made through it end with the session.
 
-        Its `authid`, `authrole` and `authextra` are what the log-in has given.
+        Its `authid`, `authrole` and `authextra` are the values that the router assigned at log-in.
         """
         return self._wamp_service.run.connection.session
 

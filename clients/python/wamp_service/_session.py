@@ -1,4 +1,4 @@
-"""Autobahn's session, extended by what the package's promises need."""
+"""Extends Autobahn's session with request tracking, flow control and moves between routers."""
 
 import asyncio
 import contextlib
@@ -37,9 +37,9 @@ REFUSALS = ("wamp.error.no_such_procedure", "wamp.error.no_available_callee", UN
 DRAINED = "wamp.close.drained"
 
 _ANSWERS = (_json.RESULT, _json.PUBLISHED, _json.REGISTERED, _json.UNREGISTERED, _json.SUBSCRIBED, _json.UNSUBSCRIBED)
-_NOTICES = 1 << 53  # the subscription of the router's own notices
+_NOTICES = 1 << 53  # the subscription id under which the router sends its own notices
 
-# A Receiver gets a message, decoded and as it has arrived.
+# A Receiver is called with a decoded message and its raw bytes.
 Receiver = Callable[[Message, bytes], None]
 
 
@@ -50,7 +50,7 @@ class Request:
     answer: "asyncio.Future[Message]"
     # Called with each answer but an error, before the next message is dispatched.
     on_answer: Receiver | None
-    error_details: dict[str, Any] | None = None  # of the ERROR that has answered it
+    error_details: dict[str, Any] | None = None  # the details of the ERROR, if the request has failed
 
 
 def _roles() -> dict[str, Any]:
@@ -80,27 +80,29 @@ class Session(ApplicationSession):
         self.token_expiry: float | None = None  # in monotonic time; None unless the router can renew the token
         self.connecting_took = 0.0
         self._requests: dict[int, Request] = {}
-        self._behind: set[int] = set()  # the open streams whose readers are far behind
+        self._behind: set[int] = set()  # the request ids of the open streams whose backlog is at least half full
         self.shared = False  # the program has used this session through Autobahn
-        # The router has executed no open call or publication with a higher id. It tells so in GOODBYE.
+        # The highest request ids of calls and of publications that the router may have executed, according to its
+        # GOODBYE.
         self._last_call = math.inf
         self._last_publication = math.inf
         self.max_message_size = settings.max_message_size  # WELCOME may lower it
         self.has_job = False  # the session has asked for a lease
-        self.protocol: Protocol  # set when connected is
+        self.protocol: Protocol  # assigned just before the event connected is set
         self.connected = asyncio.Event()
         self.joined = asyncio.Event()
         self.router_stops = asyncio.Event()  # the router has asked the session to move
         self.moving = False  # the last step of the move has begun
-        self.hold = Hold()  # it begins only in the session that follows a move
+        self.hold = Hold()  # delays retried calls; active only in the session that follows a move
         self.retired = asyncio.Event()  # the session has moved or ended, and takes no more requests
         self.ended = asyncio.Event()
         self.refusal: str | None = None  # the URI with which the router has refused the log-in
         self.cause = ""  # why the session has ended
         self.abilities: dict[str, Any] = {}  # the details of WELCOME
-        self.callees: dict[int, Receiver] = {}  # by registration
-        self.subscribers: dict[int, Receiver] = {}  # by subscription
-        # By open invocation. The argument is true at the end of the session, and false for an INTERRUPT.
+        self.callees: dict[int, Receiver] = {}  # maps registration ids to the receivers of their INVOCATIONs
+        self.subscribers: dict[int, Receiver] = {}  # maps subscription ids to the receivers of their EVENTs
+        # Maps each open invocation's id to the function that interrupts its handler. The argument is true at the end of
+        # the session, and false for an INTERRUPT.
         self.interrupts: dict[int, Callable[[bool], object]] = {}
         self.revoked = asyncio.Event()  # the router has removed an entry of callees or subscribers
 
@@ -109,7 +111,8 @@ class Session(ApplicationSession):
 
     def has_handed_back(self, request: Request, error: CallError) -> bool:
         """Reports whether a call was not executed because the session moves or ends."""
-        marked = (request.error_details or {}).get("x_handed_back") is True  # by routers from 0.9.0 on
+        # Routers send this detail from 0.9.0 on.
+        marked = (request.error_details or {}).get("x_handed_back") is True
         refused = error.error == UNAVAILABLE and (marked or self.moving)
         return error.not_executed and (refused or isinstance(error, SessionLostError))
 
@@ -142,7 +145,10 @@ class Session(ApplicationSession):
         return answer
 
     async def _answer_with_token(self, function: TokenFunction, answer: "asyncio.Future[str]") -> None:
-        """Leaves the answer pending after a failure, which Autobahn would log with a traceback at each attempt."""
+        """Fetches a token and resolves answer with it.
+
+        A failure ends the session and leaves answer pending, because Autobahn would log a traceback at each attempt.
+        """
         try:
             self.secret = await fetch_token(function)
         except Exception as error:
@@ -172,7 +178,7 @@ class Session(ApplicationSession):
 
     def onMessage(self, msg: Any) -> None:
         if isinstance(msg, message.Goodbye) and self.session_id is None:
-            self.end(msg.reason)  # it has arrived together with WELCOME, which Autobahn handles later
+            self.end(msg.reason)  # GOODBYE has arrived together with WELCOME, which Autobahn handles later
         elif isinstance(msg, message.Abort):
             if not self.abilities and _is_lasting(msg.reason):
                 self.refusal = msg.reason
@@ -231,7 +237,7 @@ class Session(ApplicationSession):
             await self.protocol.wait_for_router()
 
     def request(self, kind: int, rest: bytes, on_answer: Receiver | None = None) -> Request:
-        """Sends a request with the fields that follow its id."""
+        """Sends a request and returns it. rest is the encoded fields after the request id."""
         request = Request(kind, self._request_id_gen.next(), asyncio.get_running_loop().create_future(), on_answer)
         try:
             sent = self.send(kind, request.id, rest)
@@ -250,14 +256,17 @@ class Session(ApplicationSession):
         return self.request(_json.CALL, _json.fields({}, uri) + _json.payload(args)).answer
 
     def cancel(self, request: Request) -> None:
-        """Gives up a call, unless it has ended. What the router still sends for it is dropped."""
+        """Cancels a call, unless it has ended. Further results for the call are dropped."""
         if request.id in self._requests:
             request.on_answer = None
             self.send(_json.CANCEL, request.id, b",{}")
             self.set_behind(request, False)
 
     def _intercept_sent(self, msg: Any) -> bool:
-        """Answers in the router's place if Autobahn gives up an id that the package uses too, and reports that."""
+        """Answers Autobahn's UNSUBSCRIBE or UNREGISTER locally if the package still uses the same id.
+
+        It reports whether it has done so, in which case msg must not be sent.
+        """
         self.shared = True
         self._regulate()
         if isinstance(msg, message.Unsubscribe) and msg.subscription in self.subscribers:
@@ -277,7 +286,7 @@ class Session(ApplicationSession):
         self._regulate()
 
     def _regulate(self) -> None:
-        """Stops reading while that delays nothing but streams whose readers are behind.
+        """Pauses reading from the socket while the session's only work is streams with slow readers, or resumes it.
 
         WAMP has no flow control for one call, and the answers that renew a lease arrive on the same socket.
         """
@@ -352,7 +361,7 @@ class Session(ApplicationSession):
         del self._requests[request.id]
         if self._behind:
             self.set_behind(request, False)
-        if request.answer.done():  # given up
+        if request.answer.done():  # the caller has canceled or timed out
             return
         if failed:
             request.error_details = msg[3]
@@ -362,7 +371,7 @@ class Session(ApplicationSession):
             request.answer.set_result(msg)
 
     def _is_refusal(self, uri: str, kwargs: dict[str, Any]) -> bool:
-        """Reports whether the router vouches that a call has reached no callee."""
+        """Reports whether the router guarantees that a call has reached no callee."""
         if kwargs.get("refused_by_router") is not True:
             return False
         if uri == TIMEOUT:
@@ -371,7 +380,7 @@ class Session(ApplicationSession):
 
 
 def _is_lasting(reason: str) -> bool:
-    """Reports whether the reason of an ABORT is about the client, and not about a passing state of the router."""
+    """Reports whether the reason of an ABORT is about the client, and not about a temporary state of the router."""
     return reason not in (AUTHENTICATION_FAILED, UNAVAILABLE) and not reason.startswith("wamp.close.")
 
 

@@ -18,7 +18,7 @@ from ._login import Login, TokenFunction
 from ._proxy import Proxy
 from ._tasks import log
 
-# The entries of authextra by which routers learn who the package is and what it can do.
+# The authextra keys that the package sets itself, to identify the instance and announce its features.
 _OWN_EXTRA = ("instance", "repeats_calls", "moves", "succeeds")
 
 
@@ -30,7 +30,7 @@ class Settings:
     login: Login
     tls: Callable[[], ssl.SSLContext]  # called for each connection, because certificates are rotated
     server_name: str | None
-    silence_timeout: float | None  # None leaves the choice to what the router announces
+    silence_timeout: float | None  # if None, it depends on whether the router announces heartbeats
     redial_after: float
     spread: bool
     max_message_size: int
@@ -53,7 +53,8 @@ def addresses(given: str | Sequence[str] | None) -> list[str]:
         raise ValueError(f"{source} has no address")
     for address in found:
         if not _is_websocket_url(address):
-            whole = ",".join(map(str, found))  # a comma in a password has split its address
+            # A comma in a password may have split the address, so redact the whole list.
+            whole = ",".join(map(str, found))
             shown = _hide_password(whole) if "@" in whole else address
             raise ValueError(f"{source}: {shown!r} is not a URL such as ws://host:8080/ws or wss://host/ws")
     return [_printable(address) for address in found]
@@ -88,7 +89,7 @@ def proxy(given: str | None) -> Proxy | None:
 
 
 def authextra(given: Mapping[str, Any] | None) -> dict[str, Any]:
-    """Returns a copy with the types of JSON, and without the package's own entries."""
+    """Returns a copy of given, converted to JSON types and without the keys in _OWN_EXTRA."""
     if given is None:
         return {}
     if not isinstance(given, Mapping):

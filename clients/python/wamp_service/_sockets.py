@@ -51,11 +51,12 @@ def _is_plain_address(host: str) -> bool:
         ipaddress.ip_address(host)
     except ValueError:
         return False
-    return "%" not in host  # a zone needs a look-up
+    return "%" not in host  # an IPv6 zone needs getaddrinfo
 
 
 async def _connect_to(family: int, address: Any) -> socket.socket:
-    sock = socket.socket(family, socket.SOCK_STREAM, socket.IPPROTO_TCP)  # asyncio sets TCP_NODELAY only for this one
+    # asyncio sets TCP_NODELAY only if the protocol is IPPROTO_TCP.
+    sock = socket.socket(family, socket.SOCK_STREAM, socket.IPPROTO_TCP)
     try:
         sock.setblocking(False)
         await asyncio.get_running_loop().sock_connect(sock, address)

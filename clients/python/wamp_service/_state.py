@@ -13,11 +13,11 @@ Listener = Callable[[State, str | None], Any]
 
 
 class Status:
-    """The state of one run, which calls the listeners at each change."""
+    """Holds the connection state of one run, and calls the listeners at each change."""
 
     def __init__(self, listeners: list[Listener]) -> None:
         self.state: State = "stopped"
-        self.refusal: str | None = None  # set in the state refused
+        self.refusal: str | None = None  # the error URI while state is "refused"
         self.running: set[asyncio.Task[None]] = set()  # the async listeners that the end of the run waits for
         self._listeners = listeners
         self._reported: tuple[State, str | None] = (self.state, self.refusal)

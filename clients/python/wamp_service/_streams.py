@@ -30,8 +30,9 @@ class Stream:
         self._changed = asyncio.Event()
         self._calling: asyncio.Task[Any] | None = None
         self._ended = False  # the reader has got the final result
-        self._yield_at = 0.0  # in monotonic time
-        self._yielding = False  # the backlog may exceed its limit by the data of one turn of the event loop
+        self._yield_at = 0.0  # the monotonic time after which next yields to the event loop
+        # True while next yields to the event loop. The backlog may then exceed its limit by the data of one pass.
+        self._yielding = False
 
     async def next(self) -> Any:
         """Returns the next partial result, then the result unless that is None, and then END."""
@@ -42,7 +43,8 @@ class Stream:
             self._changed.clear()
             await self._changed.wait()
             self._yield_at = time.monotonic() + _YIELD_INTERVAL
-        # Each turn of the loop reads further items. So from half of the backlog on, the reader slows the stream down.
+        # Each pass of the event loop reads more items. So do not yield while the backlog is half full, which slows the
+        # stream down.
         if time.monotonic() > self._yield_at and (self._calling.done() or not self._items.half_full):
             await self._yield_to_loop()
         if self._items:
@@ -55,7 +57,7 @@ class Stream:
 
     async def close(self) -> None:
         if self._calling and self._calling.done() and not self._calling.cancelled():
-            self._calling.exception()  # an error behind the reader's last item is of no interest
+            self._calling.exception()  # discards an error that follows the last item read
         elif self._calling:
             await cancel(self._calling)
 

@@ -14,7 +14,7 @@ class Subscriptions:
     def __init__(self, on_change: Callable[[], None]) -> None:
         self._on_change = on_change
         self._topics: dict[tuple[str, str], Topic] = {}  # by URI and match
-        # Those of _topics that may need a request. All others are open in the session _checked_in.
+        # The topics that may need a SUBSCRIBE or UNSUBSCRIBE. All others are up to date in the session _checked_in.
         self._unchecked: dict[tuple[str, str], Topic] = {}
         self._checked_in: Session | None = None
         self._handlers: dict[SubscriptionDeclaration, EventHandler] = {}
@@ -46,7 +46,7 @@ class Subscriptions:
             handler.topic.remove(handler)
 
     def missing(self, session: Session) -> list[Topic]:
-        """Returns the topics that need a request in the session, and forgets those that have ended.
+        """Returns the topics that need a SUBSCRIBE or UNSUBSCRIBE in session, and removes those that have ended.
 
         It visits only the topics that have changed, unless the session is new or the router has revoked something.
         """

@@ -125,7 +125,8 @@ def start_in_thread(run: Run) -> Callable[[], None]:
     # An epoll instance would be shared with forked processes, whose exit could remove this process's sockets from it.
     loop = asyncio.SelectorEventLoop(getattr(selectors, "PollSelector", selectors.SelectSelector)())
     try:
-        contextvars.Context().run(run.start, loop)  # handlers must not inherit the request that happens to come first
+        # Use an empty context, so that handlers do not inherit the variables of the request that starts the service.
+        contextvars.Context().run(run.start, loop)
     except BaseException:
         loop.close()
         raise
@@ -148,8 +149,8 @@ def _serve(run: Run, loop: asyncio.AbstractEventLoop) -> None:
 def _own_thread(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
     """Gives the loop a thread to itself, also where gevent or eventlet have made that thread a greenlet.
 
-    asyncio keeps the running loop for each real thread. Other greenlets must not see this one: they would take
-    themselves for async code, in which blocking calls are refused, by Django's database layer too.
+    asyncio keeps the running loop for each real thread. Other greenlets must not see this loop: they would be treated
+    as async code, in which blocking calls are refused, by Django's database layer too.
     """
     greenlet = sys.modules.get("greenlet")
     own = greenlet.getcurrent() if greenlet else None
@@ -158,7 +159,7 @@ def _own_thread(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
         yield
         return
     process = os.getpid()
-    other = running_loop()  # the running loop of the side that is switched out
+    other = running_loop()  # the running loop to restore at the next switch to or from this greenlet
 
     def trace(event: str, switch: tuple[object, object]) -> None:
         nonlocal other

@@ -22,12 +22,14 @@ class _Reading:
     def __init__(self, items: AsyncGenerator[Any, None]) -> None:
         self._items = items
         self._lender = StreamLender.for_reader()
-        self._process = os.getpid()  # to which the loop belongs
-        self._step: asyncio.Task[Any] | None = None  # the latest one. A generator runs one step at a time
+        self._process = os.getpid()  # the pid of the process that owns the event loop
+        # The latest task to advance the generator; only one may run at a time.
+        self._step: asyncio.Task[Any] | None = None
 
     async def next(self) -> Any:
         """Returns the next item, or END."""
-        if inspect.isasyncgen(self._items) and not self._items.ag_frame:  # it would look like a complete stream
+        # Without this check, a closed generator would look like a complete stream.
+        if inspect.isasyncgen(self._items) and not self._items.ag_frame:
             raise CallError(CANCELED, ["the service has stopped before the stream was read"])
         self._step = asyncio.current_task()
         async with self._lender.lending() if self._lender else contextlib.nullcontext():
@@ -46,7 +48,8 @@ class _Reading:
             self._step = asyncio.ensure_future(self._items.aclose())
 
 
-# The open readings that nobody continues once the program exits. Handlers and jobs still finish then.
+# The open streams that are read outside handlers and jobs. They are canceled at exit, whereas handlers and jobs still
+# finish.
 _outside_handlers: set[_Reading] = set()
 
 

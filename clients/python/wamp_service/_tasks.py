@@ -46,14 +46,14 @@ def running_loop() -> asyncio.AbstractEventLoop | None:
 
 
 async def on_loop(loop: asyncio.AbstractEventLoop | None, coroutine: Coroutine[Any, Any, Result]) -> Result:
-    """Runs a coroutine on a loop, which may be that of another thread. If there is none to run it, it runs here."""
+    """Runs a coroutine on loop, which may be another thread's. If loop is None or closed, it uses the current one."""
     if not loop or loop is asyncio.get_running_loop() or loop.is_closed():
         return await coroutine
     return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, loop))
 
 
 async def in_daemon_thread(function: Callable[[], Result], name: str) -> Result:
-    """Unlike with asyncio.to_thread, a function that hangs does not keep the program from exiting."""
+    """Runs function in a new daemon thread. Unlike with asyncio.to_thread, a hang does not block the program's exit."""
     result: concurrent.futures.Future[Result] = concurrent.futures.Future()
 
     def run() -> None:

@@ -17,7 +17,8 @@ class _Thread(threading.Thread):
     """Runs the functions in its inbox, and ends at None.
 
     It starts as a daemon, so that an idle thread does not keep Python from exiting, and a service can still finish its
-    handlers at exit. Then it claims to be none, because the threads that a handler starts inherit that flag.
+    handlers at exit. Once it runs, its daemon property returns False, because the threads that a handler starts inherit
+    that flag.
     """
 
     def __init__(self, name: str) -> None:
@@ -37,7 +38,7 @@ class _Thread(threading.Thread):
 
 
 def in_handler_thread() -> bool:
-    """Reports whether the asking code is a synchronous handler or job."""
+    """Reports whether the current thread runs synchronous handlers or jobs."""
     return isinstance(threading.current_thread(), _Thread)
 
 
@@ -86,9 +87,9 @@ class Worker:
         self._owner = owner
         self._outer = inherit(transaction_hash)
         self._thread: _Thread | None = None
-        self.context: contextvars.Context | None = None  # that of the steps in _thread
-        self._reserved: Turn | None = None  # set by reserve; without a source once its place is released
-        self.queued = False  # a step waits for a place
+        self.context: contextvars.Context | None = None  # the context in which functions run in _thread
+        self._reserved: Turn | None = None  # the claim made by reserve; its source is None once the permit is released
+        self.queued = False  # true while a function waits for a thread permit
 
     async def invoke(self, function: Callable[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Any:
         """Calls a user's function: a coroutine function on the event loop, and any other in the thread."""
@@ -106,7 +107,7 @@ class Worker:
         return await result
 
     async def reserve(self) -> None:
-        """Takes one place for all following steps, and keeps the thread until close.
+        """Acquires one permit for all following calls of run, and keeps the thread until close.
 
         If a hook and its handler queued separately, each waiting call would occupy a thread in between.
         """
@@ -115,7 +116,7 @@ class Worker:
             await self._admission(self._reserved)
 
     def release_place(self) -> None:
-        """Makes each following step wait for a place again."""
+        """Releases the reserved permit, so that each following call of run acquires its own."""
         if self._reserved:
             self._reserved.end()
 

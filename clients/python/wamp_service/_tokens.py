@@ -13,7 +13,7 @@ _MIN_RETRY_PAUSE = 1.0
 
 
 async def renew_token(session: Session, login: Login) -> None:
-    """Presents each new token of the file or function in the second half of the current token's life."""
+    """Renews the session's token, by polling login for a new one in the second half of each token's lifetime."""
     expiry = session.token_expiry
     if expiry is None or login.method != "ticket":
         return

@@ -19,7 +19,10 @@ _GAP = b'[36,0,0,{"_notice":"gap"}]'
 
 
 class Inbox:
-    """The events and notices that wait for one reader. Each has the position behind it, or None without resume."""
+    """The queue of events and notices for one reader.
+
+    Each is tagged with its history position, or None without resume.
+    """
 
     def __init__(self, uri: str, limit: int, resumes: bool, retained: bool, reports_drops: bool) -> None:
         self.uri = uri
@@ -27,16 +30,17 @@ class Inbox:
         self.retained = retained
         self.queue: Backlog[str | None] = Backlog(limit)
         self.topic: Topic | None = None  # set while the inbox gets events
-        # Counts the events since the queue was full. While it is not 0, all are dropped, which makes them one gap.
+        # The number of events dropped since the queue filled up. While it is not 0, all events are dropped, so that
+        # they form a single gap.
         self.dropped = 0
-        self.refusal: str | None = None  # the URI that on_refused has got since the last accepted SUBSCRIBE
+        self.refusal: str | None = None  # the error URI last passed to on_refused; reset by an accepted SUBSCRIBE
         self._reports_drops = reports_drops
 
     def on_arrival(self) -> None:
         raise NotImplementedError
 
     def on_refused(self, error: CallError) -> None:
-        """Gets the router's refusal of the subscription."""
+        """Is called when the router refuses the subscription."""
 
     def put_event(self, position: str | None, data: bytes, decoded: Message | None) -> None:
         if not self.dropped and not self.queue.full:
@@ -53,7 +57,7 @@ class Inbox:
             self._push(position, _GAP, None)
 
     def put_position(self, position: str | None, data: bytes) -> None:
-        """Gets a notice that moves the position without an event."""
+        """Is called for a notice that advances the history position without an event."""
 
     def note_loss(self) -> None:
         """Is called for a gap notice in which the router has proven that events are missing."""
@@ -79,19 +83,20 @@ class Topic:
     def __init__(self, uri: str, match: str, on_change: Callable[[], None]) -> None:
         self.uri = uri
         self.inboxes: list[Inbox] = []
-        # Behind the last queued event. It is empty until a router has named one, and None if no inbox resumes.
+        # The history position of the last queued event. It is empty until a router has sent a position, and None if no
+        # inbox resumes.
         self.position: str | None = None
         self._match = match
         self._on_change = on_change
-        self._paused = False  # an inbox was full, and the history has the events behind position
+        self._paused = False  # true while unsubscribed because an inbox was full; the history keeps the missed events
         self._began = False  # a router has accepted a SUBSCRIBE since the first inbox was added
-        # Counts the moments from which the events of the subscription are ignored. It has to be ended then.
+        # Incremented to invalidate the current subscription, whose events are then ignored until it is unsubscribed.
         self._epoch = 0
-        self._session: Session | None = None  # to which _subscription belongs
+        self._session: Session | None = None  # the session in which _subscription is valid
         self._subscription = 0
-        self._subscribed_in = 0  # the epoch of _subscription
-        self._lack_retained: list[Inbox] = []  # added since the last SUBSCRIBE
-        self._get_retained: list[Inbox] = []  # those for which the last SUBSCRIBE has asked
+        self._subscribed_in = 0  # the value of _epoch when _subscription was requested
+        self._lack_retained: list[Inbox] = []  # the inboxes whose retained events are yet to be requested
+        self._get_retained: list[Inbox] = []  # the inboxes for which the last SUBSCRIBE requested retained events
 
     def __str__(self) -> str:
         return f"subscribe to {self.uri}"
@@ -146,7 +151,7 @@ class Topic:
 
     async def _subscribe(self, session: Session) -> None:
         epoch = self._epoch
-        again = self._is_subscribed(session)  # only to get the retained events
+        again = self._is_subscribed(session)  # if true, this SUBSCRIBE only fetches the retained events
         asking = [inbox for inbox in (self._lack_retained if again else self.inboxes) if inbox.retained]
 
         def on_subscribed(subscribed: Message, _: bytes) -> None:

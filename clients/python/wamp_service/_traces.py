@@ -22,7 +22,10 @@ handled_details: ContextVar[Mapping[str, Any] | None] = ContextVar("wamp_service
 
 
 def sending(uri: str, kind: str, address: Address) -> AbstractContextManager[dict[str, str]]:
-    """Encloses a call or publication, and provides its options. kind is the name of a SpanKind."""
+    """Returns a context manager that traces a call or publication and yields its trace options.
+
+    kind is the name of a SpanKind.
+    """
     tracer = _tracer()
     if not tracer:
         return contextlib.nullcontext(_as_options(_carrier(handled_details.get())))
@@ -32,9 +35,9 @@ def sending(uri: str, kind: str, address: Address) -> AbstractContextManager[dic
 def handling(
     uri: str, kind: str, details: Mapping[str, Any], declared: str, address: Address
 ) -> AbstractContextManager[Any]:
-    """Encloses a handler, and provides its span or None.
+    """Returns a context manager that traces a handler and yields its span or None.
 
-    The span has the name of the declared URI, because a pattern can match any number.
+    The span has the name of the declared URI, because a pattern can match any number of URIs.
     """
     handled_details.set(details)
     tracer = _tracer()
@@ -110,7 +113,8 @@ def _span(tracer: Any, name: str, uri: str, kind: str, address: str | None, pare
             raise
         except Exception as error:
             if isinstance(error, ApplicationError) and error.kwargs:
-                # The span takes the error's text, for which Autobahn overwrites the keyword argument traceback.
+                # Recording the error calls str(error), in which Autobahn overwrites the keyword argument traceback.
+                # Restore it afterwards.
                 undo.callback(error.kwargs.update, dict(error.kwargs))
             span.set_attribute(
                 "error.type", error.error if isinstance(error, ApplicationError) else type(error).__name__

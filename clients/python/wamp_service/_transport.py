@@ -19,20 +19,21 @@ from ._tasks import log, wait_any
 _CHECKS = 8
 # A check that is this many seconds late is logged. From 2.5 s on, a stall can cost the default lease.
 _STALL = 2.0
-# The buffers of TCP hold megabytes, which a router reads at the speed of a stream's caller. The answer to a ping shows
-# that the router has read all before it. A router may leave a ping unanswered, so the wait is limited.
+# After _MAX_UNREAD bytes, a streaming handler pings and waits: TCP buffers hold megabytes, which a router reads only as
+# fast as the stream's caller. The pong shows that the router has read all earlier data. A router may leave a ping
+# unanswered, so the wait is limited.
 _MAX_UNREAD = 1 << 20
 _READ_PING = b"read"
 _READ_WAIT = 1.0
 # Unless it has native code, Autobahn masks a message byte by byte. From this size on, _text_frame does that.
 _LARGE = 128
 _NATIVE_MASKER = type(create_xor_masker(b"mask", _LARGE)).__module__ != "autobahn.websocket.xormasker"
-# The first byte of a frame that has a whole text message, and the second one's marks (RFC 6455, section 5.2).
+# The first byte of an unfragmented text frame, and the mask bit and length codes of the second (RFC 6455, section 5.2).
 _WHOLE_TEXT = 0x81
 _MASKED = 0x80
 _LENGTH_IN_2_BYTES = 126
 _LENGTH_IN_8_BYTES = 127
-# What the versions of OpenSSL report for an answer in plain text.
+# The error reasons with which OpenSSL versions report a server that answers in plain text.
 _NOT_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 
 
@@ -44,11 +45,12 @@ class Protocol(WampWebSocketClientProtocol):
         self.closed = asyncio.Event()
         self.writable = asyncio.Event()
         self.writable.set()
-        # Gets each message first, and reports whether Autobahn is to be spared it.
+        # Called first with each received message. If it returns true, Autobahn does not see the message.
         self.intercept: Callable[[bytes], bool] = lambda _: False
-        # Gets each message that Autobahn sends, and reports whether the router is to be spared it.
+        # Called with each message that Autobahn sends. If it returns true, the message is not sent.
         self.intercept_sent: Callable[[Any], bool] = lambda _: False
-        # Checks since the last byte. Unlike a clock, they stop while the event loop is blocked.
+        # The number of silence checks since the last received byte. Unlike a clock, it stops while the event loop is
+        # blocked.
         self._quiet = 0
         self._reading = True
         self.unread = 0  # bytes that were sent since the last _READ_PING

@@ -21,7 +21,7 @@ from ._models import exposes_input
 Arguments = tuple[list[Any], dict[str, Any]]
 # An error names at most this many fields.
 _MAX_FIELDS = 5
-# With a value of these types, returns is a keyword argument for the callee and not the option.
+# If the argument "returns" has one of these types, it is data for the callee and not a result type.
 _DATA = (type(None), str, bytes, int, float, decimal.Decimal, list, tuple, dict)
 # The result of exposes_input for each adapter.
 _exposing: "weakref.WeakKeyDictionary[Any, bool]" = weakref.WeakKeyDictionary()
@@ -61,7 +61,10 @@ def take_converter(uri: str, keywords: dict[str, Any]) -> Callable[[Any], Any]:
 
 @functools.lru_cache(256)
 def _cached_adapter(annotation: Any, _spelling: str) -> Any:
-    """Returns a TypeAdapter. The key has the spelling, since A | B equals B | A, but pydantic prefers the first."""
+    """Returns a TypeAdapter.
+
+    _spelling is part of the cache key, because A | B equals B | A, but pydantic prefers a union's first member.
+    """
     return require_pydantic("returns").TypeAdapter(annotation)
 
 
@@ -69,7 +72,7 @@ def _cached_adapter(annotation: Any, _spelling: str) -> Any:
 class Parameter:
     declared: inspect.Parameter
     keyword: str  # its name in a call, which is its alias if it has one
-    adapter: Any  # None if it takes any value
+    adapter: Any  # pydantic's TypeAdapter, or None if the parameter accepts any value
     field: Any  # pydantic's FieldInfo, if that decides whether the parameter has a default
     choices: tuple[str, ...] = ()  # the names in its AliasChoices
 
@@ -171,7 +174,7 @@ def _parameter(declared: inspect.Parameter, annotation: Any) -> Parameter:
         field = FieldInfo.from_annotation(annotation)
     else:
         field = FieldInfo.from_annotated_attribute(annotation, declared.default)
-    # A TypeAdapter warns of a Field with a default or an alias, so it gets the rest.
+    # TypeAdapter warns about a Field with a default or an alias, so copy only the other properties.
     described = Field(title=field.title, description=field.description, examples=field.examples)
     tagged = Field(discriminator=field.discriminator)
     adapter: Any = TypeAdapter(Annotated[(field.annotation, tagged, *field.metadata, described)])  # type: ignore[arg-type]
@@ -217,7 +220,10 @@ def validate(adapter: Any, value: Any, name: str) -> Any:
 
 
 def _by_either_rules(adapter: Any, value: Any) -> Any:
-    """Only the rules for Python take bytes, and only those for JSON let a strict model take a string for a UUID."""
+    """Validates value in pydantic's Python mode, and if that fails in its JSON mode.
+
+    Only Python mode accepts bytes, and only JSON mode lets a strict model accept a string for a UUID.
+    """
     # A validator's changes to the value must not reach the second attempt.
     saved = _save(value) if isinstance(value, (dict, list)) and _may_change_values(adapter) else None
     try:
@@ -229,7 +235,10 @@ def _by_either_rules(adapter: Any, value: Any) -> Any:
 
 
 def _save(value: Any) -> bytes | str | None:
-    """Returns a value marshaled, or else as JSON, which can take twenty times as long as its validation."""
+    """Returns a serialized copy of value, or None.
+
+    It prefers marshal, because JSON can take twenty times as long as the validation.
+    """
     with contextlib.suppress(ValueError):  # marshal takes only built-in types
         return marshal.dumps(value)
     with contextlib.suppress(TypeError, ValueError):
@@ -238,7 +247,10 @@ def _save(value: Any) -> bytes | str | None:
 
 
 def _saved_as_json(saved: bytes | str | None) -> str | None:
-    """Returns None for what JSON cannot express. A validator may have replaced that part, such as bytes with text."""
+    """Converts the result of _save to JSON, or returns None if JSON cannot express it.
+
+    The validated value may still be convertible, for example if a validator has replaced bytes with text.
+    """
     try:
         return json.dumps(marshal.loads(saved)) if isinstance(saved, bytes) else saved
     except (TypeError, ValueError):
@@ -247,5 +259,6 @@ def _saved_as_json(saved: bytes | str | None) -> str | None:
 
 def _may_change_values(adapter: Any) -> bool:
     if adapter not in _exposing:
-        _exposing[adapter] = exposes_input(dict(adapter.core_schema))  # dict builds a deferred schema
+        # dict() makes pydantic build a deferred schema.
+        _exposing[adapter] = exposes_input(dict(adapter.core_schema))
     return _exposing[adapter]

@@ -23,7 +23,7 @@ _POLL = 0.001
 
 
 class TestClient:
-    """Starts a Service for an `async with` block, and plays its callers, publishers and routers.
+    """Starts a Service for an `async with` block, and simulates its callers, publishers and routers.
 
     Values are encoded and validated as they are with a router. Jobs run only inside `lease`.
 
@@ -46,7 +46,8 @@ class TestClient:
         self._router.term = term
         # The token is never used. It keeps the log-in of the environment from applying.
         self._client = Service("ws://test-client", token=lambda: "")
-        self._stand_ins: list[tuple[ProcedureDeclaration, str]] = []  # those that wait for the start, with their names
+        # The stand-ins that are not registered yet, with their instance names.
+        self._stand_ins: list[tuple[ProcedureDeclaration, str]] = []
         self._failures: list[BaseException] = []
         self._lease: Lease | None = None
         self._jobs: list[asyncio.Task[None]] = []
@@ -67,7 +68,7 @@ class TestClient:
         self._router.term = term
 
     def log_in(self, authid: str | None, authrole: str | None = None, attributes: Mapping[str, str] = {}) -> None:
-        """Sets who makes the following calls and events."""
+        """Sets the identity of the caller and publisher for the following calls and events."""
         self._router.identity = {"authid": authid, "authrole": authrole, "attributes": dict(attributes)}
 
     async def call_all(self, uri: str, /, *args: Any, **options: Any) -> list[Outcome]:

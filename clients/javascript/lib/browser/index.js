@@ -1,4 +1,4 @@
-// The platform browser. It needs neither Autobahn nor anything of Node.js.
+// The Platform implementation for browsers. It needs neither Autobahn nor Node.js modules.
 'use strict';
 const { checkChoice } = require('../checks');
 const { BrowserSocket } = require('./socket');
@@ -6,7 +6,7 @@ const { BrowserSocket } = require('./socket');
 /** @import { Kwargs } from '../..' */
 
 const NODE_OPTIONS = /** @type {const} */ (['ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile', 'serverName']);
-// Both are longer than in Node.js: a page often has a slow line, and sees no part of a message before its end.
+// Both timeouts are longer than in Node.js: a page often has a slow network, and cannot see a partly received message.
 const SILENCE_TIMEOUT = 4000;
 const REDIAL_AFTER = 2000;
 

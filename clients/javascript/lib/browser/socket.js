@@ -29,7 +29,7 @@ class BrowserSocket {
     return this.#socket.readyState === this.#socket.OPEN;
   }
 
-  /** A large upload that advances counts too, because the router cannot answer a probe that waits behind it. */
+  /** A counter of signs that the router is alive. Progress of an upload is such a sign, because a probe is queued behind the upload. */
   get activity() {
     const backlog = this.backlog;
     if (backlog > 0 && backlog < this.#backlog) this.#received++;

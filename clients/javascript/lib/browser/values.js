@@ -21,7 +21,7 @@ module.exports = {
   },
   fromBase64: (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0)),
   randomHash() {
-    // Math.random will not do, because the hash tells payments apart.
+    // Math.random is too weak: callees use the hash to distinguish transactions, such as payments.
     if (!globalThis.crypto?.getRandomValues) throw new Error('crypto.getRandomValues is missing, and calls need it: load a polyfill');
     return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join('');
   },

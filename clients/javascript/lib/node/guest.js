@@ -12,9 +12,10 @@ const { topicKey } = require('../sharing');
 /** @import { Guest } from '../platform' */
 /** @import { Session } from '../session' */
 
-// Takes the place of the URI in warnings. An answer does not name its procedure.
+// The label used instead of a URI in warnings, because YIELD and ERROR do not name their procedure.
 const SOURCE = 'service.session';
-// The index of the arguments behind the request's id. Autobahn checks those of calls and publications itself.
+// Maps a message type to the index of its arguments among the fields after the request id. Autobahn itself checks the arguments of CALL and
+// PUBLISH.
 const ARGS_AT = { [YIELD]: 1, [ERROR]: 2 };
 
 /** @implements {Guest} */
@@ -111,7 +112,7 @@ class AutobahnGuest {
   }
 
   /**
-   * Forgets a subscription of Autobahn, and reports whether the router has to keep it.
+   * Removes a subscription of Autobahn, and reports whether UNSUBSCRIBE must be withheld because the id is in use or about to be.
    * @param {number} subscription
    */
   #giveUp(subscription) {

@@ -1,4 +1,4 @@
-// The platform Node.js. package.json replaces this file with ../browser/index.js in a page.
+// The Platform implementation for Node.js. package.json replaces this file with ../browser/index.js in a page.
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { hostname } = require('node:os');
@@ -9,7 +9,8 @@ const { readLogin } = require('./login');
 const { dialer } = require('./socket');
 
 const SIGNALS = ['SIGINT', 'SIGTERM'];
-// Handling a signal disables the exit that it would cause, so a database pool would keep the process alive.
+// The milliseconds between a stop by signal and a forced exit. Handling a signal disables its default exit, so a database pool would keep
+// the process alive.
 const EXIT_AFTER = 5000;
 const SILENCE_WITH_HEARTBEATS = 2000;
 // A router without heartbeats is silent for as long as a large message to it is under way.

@@ -16,7 +16,7 @@ const { connect } = require('node:tls');
  */
 function readProxy(name, value) {
   if (!value) return undefined;
-  // Bun replaces ws with its own WebSocket, which must not connect directly in silence.
+  // Bun replaces ws with its own WebSocket, which must not silently bypass the proxy.
   if (process.versions.bun) throw new TypeError(`${name} is not available in Bun`);
   const proxy = parse(value);
   if (!proxy) throw new TypeError(`${name} is not a URL such as http://host:3128, with any user and password percent-encoded`);
@@ -37,7 +37,7 @@ function parse(value) {
       headers: url.username || url.password ? { 'Proxy-Authorization': `Basic ${credentials}` } : {},
     };
   } catch {
-    return undefined; // the error has the password
+    return undefined; // the error is dropped, because it contains the password
   }
 }
 
@@ -50,7 +50,7 @@ class Tunnel {
 
   /**
    * @param {ForwardProxy} proxy
-   * @param {ConnectionOptions | undefined} tls for the router, inside the tunnel
+   * @param {ConnectionOptions | undefined} tls the TLS options for the connection to the router, inside the tunnel
    */
   constructor(proxy, tls) {
     this.#proxy = proxy;
@@ -85,7 +85,7 @@ class Tunnel {
     this.#pending.end();
   }
 
-  /** Gives up the wait for the proxy's answer. An open tunnel belongs to ws. */
+  /** Aborts a pending CONNECT. The ws library closes an established tunnel. */
   cancel() {
     this.#pending?.destroy();
   }

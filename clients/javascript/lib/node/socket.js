@@ -9,8 +9,8 @@ const { Tunnel, readProxy } = require('./proxy');
 /** @import { Platform, Socket, SocketListener } from '../platform' */
 /** @typedef {{ca?: string, cert?: string, key?: string}} TlsFiles */
 
-// The buffers of TCP hold megabytes, which a router reads at the speed of a stream's caller. The answer to a ping shows
-// that the router has read all before it. A router may leave a ping unanswered, so the wait is limited.
+// After MAX_UNREAD bytes, a streaming handler pings and waits: TCP buffers hold megabytes, which a router reads only as fast as the
+// stream's caller. The pong shows that the router has read all earlier data. A router may leave a ping unanswered, so the wait is limited.
 const MAX_UNREAD = 1 << 20;
 const READ_PING = 'read';
 const READ_WAIT = 1000;
@@ -23,7 +23,7 @@ class NodeSocket {
   #tunnel;
   /** @type {import('node:net').Socket | undefined} */
   #stream;
-  /** Whether a message was sent in this turn of the event loop. Further ones are written together at its end. */
+  /** Whether a message was sent in this pass of the event loop. Further ones are written together at its end. */
   #busy = false;
   #flush = () => {
     this.#busy = false;
@@ -126,7 +126,8 @@ function describeFailure({ message, code }, dialingTls) {
 }
 
 /**
- * Reads the files of TLS now to report bad ones, and for each connection because certificates are rotated.
+ * Returns the function that opens sockets. The TLS files are read now to report errors early, and again for each connection because
+ * certificates are rotated.
  * @type {Platform['dialer']}
  */
 function dialer(options, env) {

@@ -10,29 +10,29 @@ const { abortReason, throwIfAborted } = require('./signals');
 /** @import { CallAllOptions, Outcome } from '..' */
 /** @import { Caller } from './calls' */
 /** @import { TraceOptions } from './traces' */
-/** @import { Losses } from './warnings' */
+/** @import { Warnings } from './warnings' */
 /** @typedef {{instance: string, session: number}} Callee */
 
 // The key of the method of Service and TestClient that implements callAll. It is a symbol, so that it cannot collide with a method of a
 // subclass.
 const CALL_ALL = Symbol('callAll');
 // Routers drop a transaction hash of more than 256 bytes, and callAll appends a dot and a session id of up to 16 digits.
-const MAX_HASH_OF_ALL = 256 - 17;
+const MAX_CALL_ALL_HASH = 256 - 17;
 
 /**
  * Looks up the worker that call.instance names, calls it, and returns the result.
  * @param {Call} call
- * @param {Caller & {losses: Losses}} caller
+ * @param {Caller & {warnings: Warnings}} caller
  * @param {TraceOptions | undefined} trace
  */
 async function callInstance(call, caller, trace) {
   const options = { kwargs: { instance: call.instance }, idempotent: true, signal: call.signal };
-  const find = new Call(FIND_CALLEES, [call.uri], options, call.timeout, caller.losses);
+  const find = new Call(FIND_CALLEES, [call.uri], options, call.timeout, caller.warnings);
   call.begin();
   call.onCancel = (reason) => find.cancel(reason);
   caller.requests.add(); // a stopping service must not disconnect between the two calls
   try {
-    const [{ session }] = await listed(find.perform(caller, undefined));
+    const [{ session }] = await awaitCallees(find.perform(caller, undefined));
     call.callee = session;
     return await call.perform(caller, trace);
   } finally {
@@ -58,14 +58,14 @@ async function callAll(service, uri, args = [], options = {}) {
  * @param {string} uri
  * @param {readonly any[]} args
  * @param {CallAllOptions} options
- * @param {Losses} losses
+ * @param {Warnings} warnings
  */
-function newCallOfAll(uri, args, options, losses) {
-  const call = new Call(uri, args, options, DEFAULT_TIMEOUT, losses);
+function prepareCallAll(uri, args, options, warnings) {
+  const call = new Call(uri, args, options, DEFAULT_TIMEOUT, warnings);
   if (call.instance !== undefined) throw new TypeError('callAll takes no instance: use call for one worker');
   const size = byteLength(options.transactionHash ?? '');
-  if (size > MAX_HASH_OF_ALL) {
-    const limit = `callAll takes at most ${MAX_HASH_OF_ALL}, because it appends each worker's session`;
+  if (size > MAX_CALL_ALL_HASH) {
+    const limit = `callAll takes at most ${MAX_CALL_ALL_HASH}, because it appends each worker's session`;
     throw new TypeError(`transactionHash has ${size} bytes: ${limit}`);
   }
   return call;
@@ -74,16 +74,16 @@ function newCallOfAll(uri, args, options, losses) {
 /**
  * Lists the workers of a call, and performs a copy of the call for each.
  * @param {Call} call
- * @param {Losses} losses
+ * @param {Warnings} warnings
  * @param {(call: Call) => Promise<any>} perform
  * @returns {Promise<Outcome[]>}
  */
-async function callEach(call, losses, perform) {
+async function callEach(call, warnings, perform) {
   const { signal } = call;
   call.begin();
-  const callees = await listed(perform(new Call(FIND_CALLEES, [call.uri], { idempotent: true, signal }, call.timeout, losses)));
+  const callees = await awaitCallees(perform(new Call(FIND_CALLEES, [call.uri], { idempotent: true, signal }, call.timeout, warnings)));
   throwIfAborted(signal);
-  const parts = callees.map((callee) => ({ ...callee, part: call.partFor(callee.session, losses) }));
+  const parts = callees.map((callee) => ({ ...callee, part: call.copyFor(callee.session, warnings) }));
   // One listener cancels the calls to all workers, because Node.js warns of a signal with many listeners.
   const onAbort = () => parts.forEach(({ part }) => part.cancel(abortReason(signal)));
   signal?.addEventListener('abort', onAbort);
@@ -106,7 +106,7 @@ async function callEach(call, losses, perform) {
  * @param {Promise<any>} answer
  * @returns {Promise<Callee[]>}
  */
-async function listed(answer) {
+async function awaitCallees(answer) {
   try {
     return await answer;
   } catch (error) {
@@ -115,4 +115,4 @@ async function listed(answer) {
   }
 }
 
-module.exports = { CALL_ALL, callAll, callEach, callInstance, newCallOfAll };
+module.exports = { CALL_ALL, callAll, callEach, callInstance, prepareCallAll };

@@ -3,7 +3,7 @@
 const { text } = require('./errors');
 
 /** @import { Attributes, Kwargs, PublishOptions } from '..' */
-/** @import { Losses } from './warnings' */
+/** @import { Warnings } from './warnings' */
 
 const ATTRIBUTE_OPTIONS = /** @type {const} */ (['eligibleAttributes', 'excludeAttributes']);
 
@@ -68,16 +68,16 @@ function admitsAttributes(options, attributes) {
  * intended.
  * @param {string} topic
  * @param {PublishOptions} options
- * @param {Losses} losses
+ * @param {Warnings} warnings
  */
-function warnOfIgnoredAudience(topic, options, losses) {
+function warnOfIgnoredAudience(topic, options, warnings) {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined && selectsSubscribers(name)) {
-      losses.inOptions(topic, `the option ${name} is undefined, and does not restrict who gets the event`);
+      warnings.inOptions(topic, `the option ${name} is undefined, and does not restrict who gets the event`);
     }
   }
   for (const name of Object.keys(options.kwargs ?? {}).filter(selectsSubscribers)) {
-    losses.inOptions(topic, `${JSON.stringify(name)} in kwargs is sent as data; options such as eligibleAttributes go beside kwargs`);
+    warnings.inOptions(topic, `${JSON.stringify(name)} in kwargs is sent as data; options such as eligibleAttributes go beside kwargs`);
   }
 }
 

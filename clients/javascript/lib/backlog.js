@@ -49,8 +49,8 @@ class Backlog {
    */
   push(note, text = '', message = undefined) {
     const size = text.length + OVERHEAD;
-    const soon = this.length === 0 || this.#size + size <= DECODED_SHARE * this.#limit;
-    const link = { note, content: soon && message ? message : text, size, next: undefined };
+    const keepDecoded = this.length === 0 || this.#size + size <= DECODED_SHARE * this.#limit;
+    const link = { note, content: keepDecoded && message ? message : text, size, next: undefined };
     if (this.#last) this.#last.next = link;
     else this.#first = link;
     this.#last = link;

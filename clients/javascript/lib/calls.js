@@ -19,7 +19,7 @@ const { abortReason, throwIfAborted } = require('./signals');
 /** @import { LocalSession } from './local' */
 /** @import { Receiver, Request, Session } from './session' */
 /** @import { TraceOptions } from './traces' */
-/** @import { Losses } from './warnings' */
+/** @import { Warnings } from './warnings' */
 
 /**
  * The state that all calls of a Service share.
@@ -83,9 +83,9 @@ class Call {
    * @param {readonly any[]} args
    * @param {CallOptions} options
    * @param {number | null} defaultTimeout
-   * @param {Losses} losses
+   * @param {Warnings} warnings
    */
-  constructor(uri, args, options, defaultTimeout, losses) {
+  constructor(uri, args, options, defaultTimeout, warnings) {
     checkUri(uri);
     checkOptions(options, OPTIONS);
     const { idempotent = false, timeout = defaultTimeout, signal, routingKey, discloseMe, instance } = options;
@@ -105,11 +105,11 @@ class Call {
     if (instance !== undefined && (typeof instance !== 'string' || instance === '')) {
       throw new TypeError(`instance: "${text(instance)}" is not the name of a worker`);
     }
-    if (options.kwargs?.rkey !== undefined) losses.inOptions(uri, '"rkey" in kwargs is sent as data; the option is routingKey');
+    if (options.kwargs?.rkey !== undefined) warnings.inOptions(uri, '"rkey" in kwargs is sent as data; the option is routingKey');
     this.uri = uri;
     this.signal = signal;
     this.instance = instance;
-    this.#payload = encodeArguments(args, options.kwargs, losses.inValues(uri));
+    this.#payload = encodeArguments(args, options.kwargs, warnings.inValues(uri));
     this.#idempotent = idempotent;
     this.#timeout = timeout ?? Infinity;
     this.#transactionHash = options.transactionHash || randomHash();
@@ -134,9 +134,9 @@ class Call {
   /**
    * Returns a copy of a call that was never sent, for one callee, with a transaction hash of its own and without the signal.
    * @param {number} session
-   * @param {Losses} losses
+   * @param {Warnings} warnings
    */
-  partFor(session, losses) {
+  copyFor(session, warnings) {
     const options = {
       idempotent: this.#idempotent,
       transactionHash: `${this.#transactionHash}.${session}`,
@@ -144,7 +144,7 @@ class Call {
       discloseMe: this.#discloseMe,
       custom: this.#custom,
     };
-    const part = new Call(this.uri, [], options, this.timeout, losses);
+    const part = new Call(this.uri, [], options, this.timeout, warnings);
     part.callee = session;
     part.#payload = this.#payload;
     part.#deadline = this.#deadline;
@@ -164,18 +164,18 @@ class Call {
     const onAbort = () => this.cancel(abortReason(this.signal));
     this.signal?.addEventListener('abort', onAbort);
     this.begin();
-    let repeatUntil = this.#deadline;
+    let retryUntil = this.#deadline;
     /** @type {CallError | undefined} */
     let failure;
     /** The moving or ended session that returned the last attempt unexecuted. @type {unknown} */
     let ending;
-    const ticket = connection.line.nextTicket();
+    const sequence = connection.waitQueue.nextSequence();
     requests.add();
     try {
       for (;;) {
-        const patience = repeatUntil < Infinity ? repeatUntil - performance.now() : DEFAULT_TIMEOUT;
-        const atOnce = caller.localSession(this.uri, this.#addressed) ?? (ending ? undefined : connection.atOnce);
-        const session = atOnce ?? (await connection.wait(patience, this.canceled, ticket, ending));
+        const maxWait = retryUntil < Infinity ? retryUntil - performance.now() : DEFAULT_TIMEOUT;
+        const usableNow = caller.localSession(this.uri, this.#addressed) ?? (ending ? undefined : connection.usableNow);
+        const session = usableNow ?? (await connection.wait(maxWait, this.canceled, sequence, ending));
         if (session && 'hold' in session && session.hold.delays(this.uri, Boolean(ending))) {
           await session.hold.wait(this.uri, this.#deadline, this.canceled, this.#prefix);
         }
@@ -186,7 +186,7 @@ class Call {
           return toValue(await this.#attempt(session, deadlines, trace));
         } catch (error) {
           if (this.canceled.isSet || !(error instanceof CallError)) throw error;
-          const repeat = this.#mayRepeat(error, session.abilities.x_marks_refusals === true);
+          const retry = this.#mayRetry(error, session.abilities.x_marks_refusals === true);
           if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
           failure = error;
           ending = this.#open?.request.handedBack || this.#open?.request.unsent ? session : undefined;
@@ -194,18 +194,18 @@ class Call {
           const namesPrefix = session.abilities.x_addressed_calls === true;
           this.#prefix = ending && !namesPrefix ? '' : this.#open?.request.errorDetails?.x_prefix;
           const moved = ending && 'moving' in session && session.moving;
-          if (repeat && moved && repeatUntil === Infinity) continue;
-          if (repeatUntil === Infinity) repeatUntil = performance.now() + DEFAULT_TIMEOUT;
-          else if (ending && this.#deadline === Infinity) repeatUntil += performance.now() - sent;
-          if (!repeat || performance.now() + MIN_ATTEMPT >= repeatUntil) {
-            if (ending) await platform.nextTurn(); // a loop of calls must let a closing connection end
+          if (retry && moved && retryUntil === Infinity) continue;
+          if (retryUntil === Infinity) retryUntil = performance.now() + DEFAULT_TIMEOUT;
+          else if (ending && this.#deadline === Infinity) retryUntil += performance.now() - sent;
+          if (!retry || performance.now() + MIN_ATTEMPT >= retryUntil) {
+            if (ending) await platform.yieldToLoop(); // a loop of calls must let a closing connection end
             throw error;
           }
         } finally {
           this.#open = undefined;
           deadlines.delete(this);
         }
-        if (!ending) await waitAny([this.canceled], Math.min(this.#nextPause(), repeatUntil - performance.now() - MIN_ATTEMPT));
+        if (!ending) await waitAny([this.canceled], Math.min(this.#nextPause(), retryUntil - performance.now() - MIN_ATTEMPT));
       }
     } catch (error) {
       throw caller.stopping?.isSet ? duringStop(error) : error;
@@ -260,7 +260,7 @@ class Call {
    * @param {CallError} error
    * @param {boolean} marksRefusals
    */
-  #mayRepeat(error, marksRefusals) {
+  #mayRetry(error, marksRefusals) {
     if (this.#progressed || error.error === PAYLOAD_SIZE_EXCEEDED || error.error === TIMEOUT) return false;
     if (this.#addressed && FINAL_IF_ADDRESSED.includes(error.error)) return false;
     if (error.notExecuted) return true;

@@ -11,7 +11,7 @@ const { text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
 const { fetchHeaders } = require('./headers');
 const { fields } = require('./json');
-const { Line } = require('./line');
+const { WaitQueue } = require('./waitqueue');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
 const { redact } = require('./passwords');
@@ -31,7 +31,7 @@ const OUTAGE = /^wamp\.(close\.|error\.(authentication_failed|unavailable|system
 
 class Connection {
   failure = 'no router has answered yet';
-  line = new Line();
+  waitQueue = new WaitQueue();
 
   #settings;
   #serve;
@@ -62,8 +62,8 @@ class Connection {
     this.#onOffline = onOffline;
     this.#route = new Route(settings.addresses, settings.spread);
     // Without spread, addresses are in order of preference. A long timeout keeps a slow address from being skipped.
-    const hurry = settings.spread || settings.addresses.length === 1;
-    this.#firstTimeout = hurry ? settings.redialAfter : Math.max(settings.redialAfter, MAX_CONNECT_TIMEOUT);
+    const anyOrder = settings.spread || settings.addresses.length === 1;
+    this.#firstTimeout = anyOrder ? settings.redialAfter : Math.max(settings.redialAfter, MAX_CONNECT_TIMEOUT);
     this.#connectTimeout = this.#firstTimeout;
   }
 
@@ -75,12 +75,12 @@ class Connection {
   /** The current session, or undefined while it is moving or its router has not answered since the page slept. */
   get usable() {
     const session = this.session;
-    return session?.moving || session?.inDoubt ? undefined : session;
+    return session?.moving || session?.isSuspect ? undefined : session;
   }
 
   /** The usable session, or undefined if earlier requests are still waiting, which a new request must not overtake. */
-  get atOnce() {
-    return this.line.empty ? this.usable : undefined;
+  get usableNow() {
+    return this.waitQueue.empty ? this.usable : undefined;
   }
 
   /** The URI with which a router refuses the log-in. It stays while another address is merely unreachable. */
@@ -103,12 +103,12 @@ class Connection {
    * Returns the usable session, or undefined if there is none within the timeout.
    * @param {number} timeout
    * @param {Flag} canceled ends the wait
-   * @param {number} ticket waiting requests resume in the order of these numbers
+   * @param {number} sequence waiting requests resume in the order of these numbers
    * @param {unknown} [ending] a session that has returned the request unexecuted, and is not used again
    */
-  async wait(timeout, canceled = new Flag(), ticket = this.line.nextTicket(), ending) {
+  async wait(timeout, canceled = new Flag(), sequence = this.waitQueue.nextSequence(), ending) {
     const suitable = () => (this.usable === ending ? undefined : this.usable);
-    const woken = this.line.enter(ticket);
+    const woken = this.waitQueue.enter(sequence);
     let deadline = performance.now() + timeout;
     if (suitable()) woken.set(); // a session is available, so only let the requests that were woken earlier go first
     do {
@@ -116,15 +116,15 @@ class Connection {
       await waitAny([woken, this.#leaving, canceled], deadline - performance.now());
       woken.clear();
     } while (!suitable() && performance.now() < deadline && !this.#leaving.isSet && !canceled.isSet);
-    this.line.leave(ticket);
-    if (this.#leaving.isSet && !suitable()) await platform.nextTurn(); // a loop of requests must not block the event loop
+    this.waitQueue.leave(sequence);
+    if (this.#leaving.isSet && !suitable()) await platform.yieldToLoop(); // a loop of requests must not block the event loop
     return suitable();
   }
 
   /** Limits each wait for a session, so that a service without a router stops soon. */
   shortenWaits() {
     this.#finishing.set();
-    this.line.wake();
+    this.waitQueue.wake();
   }
 
   /** Connects and reconnects until leave is called. */
@@ -134,8 +134,8 @@ class Connection {
     while (!this.#leaving.isSet) {
       const session = successor ?? (await this.#join());
       const began = performance.now();
-      successor = session && (await this.#keep(session));
-      const stable = session && (session.invited.isSet || performance.now() - began > MAX_BACKOFF);
+      successor = session && (await this.#runSession(session));
+      const stable = session && (session.routerStops.isSet || performance.now() - began > MAX_BACKOFF);
       if (stable) {
         this.#connectTimeout = this.#firstTimeout;
         this.#route.restart(session.address);
@@ -184,7 +184,7 @@ class Connection {
       return undefined;
     }
     const silence = this.#settings.silenceTimeout ?? platform.silenceTimeout(session.abilities);
-    session.watch(silence + connecting, () => this.line.wake()); // adding the time to connect allows for a slow network
+    session.watch(silence + connecting, () => this.waitQueue.wake()); // adding the time to connect allows for a slow network
     void renewToken(session);
     return session;
   }
@@ -233,13 +233,13 @@ class Connection {
    * Serves a session until it has retired, and returns its successor if it has one.
    * @param {Session} session
    */
-  async #keep(session) {
+  async #runSession(session) {
     this.#settings.logger.info(`connected to ${redact(session.address)}`);
     this.#logged.clear();
     this.#refusals.clear();
     if (this.#session?.moving) session.hold.begin();
     this.#session = session;
-    this.line.wake();
+    this.waitQueue.wake();
     const moving = this.#move(session);
     await this.#serve(session).catch((error) => session.end(text(error)));
     session.hold.end();
@@ -256,7 +256,7 @@ class Connection {
    * @param {Session} session
    */
   async #move(session) {
-    await waitAny([session.invited, session.ended]);
+    await waitAny([session.routerStops, session.ended]);
     // Autobahn would report a moved session as open, long after its handlers and testaments had ended.
     const mayMove = () => !session.ended.isSet && !session.shared && !this.#finishing.isSet && !this.#leaving.isSet;
     if (!mayMove()) return undefined;
@@ -276,7 +276,7 @@ class Connection {
     } catch {
       // The move has failed. The session stays current until it ends, and the successor then replaces it.
       session.moving = false;
-      this.line.wake();
+      this.waitQueue.wake();
     }
     return successor;
   }

@@ -138,10 +138,10 @@ class Subscription {
     this.#delivering = true;
     handlers.add(declaration.uri);
     while (this.#queue.length > 0) {
-      await platform.nextTurn(); // a backlog must not block renewals of the lease
+      await platform.yieldToLoop(); // a backlog must not block renewals of the lease
       if (this.#queue.length === 0) break; // end() has cleared the queue meanwhile
       const { note, message } = this.#queue.pop();
-      if (!this.#queue.halfFull) this.#useRoom();
+      if (!this.#queue.halfFull) this.#resumeQueueing();
       declaration.position = note.position;
       try {
         if (message) await handling(declaration.uri, source, message[3], {}, () => handleEvent(declaration, message, note.position));
@@ -154,7 +154,7 @@ class Subscription {
     handlers.done(declaration.uri);
   }
 
-  #useRoom() {
+  #resumeQueueing() {
     if (this.#dropped > 0) this.#owner.logger.warn(`dropped ${this.#dropped} events of ${this.declaration.uri}`);
     this.#dropped = 0;
     const { onRoom } = this;

@@ -26,10 +26,10 @@ class Handlers {
   #onAnswered;
   /** Maps "<match> <uri>" to the topic. @type {Map<string, Topic>} */
   #topics = new Map();
-  /** The topics that may need a SUBSCRIBE. All others are up to date in the session #checkedIn. @type {Set<Topic>} */
+  /** The topics that may need a SUBSCRIBE. All others are up to date in the session #checkedSession. @type {Set<Topic>} */
   #unchecked = new Set();
   /** @type {Session | undefined} */
-  #checkedIn;
+  #checkedSession;
   /** @type {Map<SubscriptionDeclaration, {topic: Topic, subscription: Subscription}>} */
   #subscriptions = new Map();
   /** True between the calls of begin and close. */
@@ -161,7 +161,7 @@ class Handlers {
         await waitAny([session.revoked, session.retired, this.#changed]);
         announced = !session.revoked.isSet && !session.retired.isSet;
         if (announced) continue;
-        if (!session.retired.isSet && !session.invited.isSet) logger.warn('the router has removed a registration or subscription');
+        if (!session.retired.isSet && !session.routerStops.isSet) logger.warn('the router has removed a registration or subscription');
         ready.clear();
         jobs?.offer(undefined, []);
       }
@@ -177,9 +177,9 @@ class Handlers {
    * @param {Session} session
    */
   #missing(session) {
-    const candidates = session !== this.#checkedIn || session.revoked.isSet ? this.#topics : this.#unchecked;
+    const candidates = session !== this.#checkedSession || session.revoked.isSet ? this.#topics : this.#unchecked;
     const topics = [...candidates.values()].filter((topic) => !topic.isOpen(session));
-    this.#checkedIn = session;
+    this.#checkedSession = session;
     this.#unchecked = new Set(topics);
     return [...topics, ...[...this.procedures.values()].filter((procedure) => !procedure.isOpen(session))];
   }

@@ -20,7 +20,7 @@ class Hold {
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
   /** One flag for each unreleased call, oldest first. @type {Set<Flag>} */
-  #turns = new Set();
+  #waiters = new Set();
   /** Maps each URI to the number of its calls inside wait(). @type {Map<string, number>} */
   #uris = new Map();
   /** The URI prefixes of the pattern registrations that the retried calls matched. @type {Set<string>} */
@@ -41,8 +41,8 @@ class Hold {
   end() {
     this.#until = -Infinity;
     clearTimeout(this.#timer);
-    for (const turn of this.#turns) turn.set();
-    this.#turns.clear();
+    for (const waiter of this.#waiters) waiter.set();
+    this.#waiters.clear();
     this.#inStep.disable?.();
   }
 
@@ -77,15 +77,15 @@ class Hold {
     if (typeof prefix === 'string') this.#prefixes.add(prefix);
     const now = performance.now();
     const mayBeUnrelated = prefix === undefined && this.#prefixes.has('') && !this.#uris.has(uri);
-    const patience = mayBeUnrelated ? 0 : Math.min(this.#until - now, (deadline - now) * MAX_SHARE);
-    const turn = new Flag();
-    this.#turns.add(turn);
+    const maxWait = mayBeUnrelated ? 0 : Math.min(this.#until - now, (deadline - now) * MAX_SHARE);
+    const waiter = new Flag();
+    this.#waiters.add(waiter);
     this.#count(uri, 1);
-    const timer = patience > 0 ? setTimeout(() => this.#release(turn), patience) : undefined;
-    if (!timer) this.#release(turn);
-    await waitAny([turn, canceled]);
+    const timer = maxWait > 0 ? setTimeout(() => this.#release(waiter), maxWait) : undefined;
+    if (!timer) this.#release(waiter);
+    await waitAny([waiter, canceled]);
     clearTimeout(timer);
-    this.#turns.delete(turn);
+    this.#waiters.delete(waiter);
     // Decrement one microtask later, just before the caller resumes, so that no new call overtakes this one.
     void Promise.resolve().then(() => this.#count(uri, -1));
   }
@@ -102,10 +102,10 @@ class Hold {
 
   /** @param {Flag} last */
   #release(last) {
-    for (const turn of this.#turns) {
+    for (const waiter of this.#waiters) {
       if (last.isSet) return;
-      this.#turns.delete(turn);
-      turn.set();
+      this.#waiters.delete(waiter);
+      waiter.set();
     }
   }
 }

@@ -4,7 +4,7 @@ const { text } = require('./errors');
 const { programFields } = require('./json');
 
 /** @import { Kwargs, SessionIdentity } from '..' */
-/** @import { Losses } from './warnings' */
+/** @import { Warnings } from './warnings' */
 
 // The key of the method of Service that returns the details of WELCOME. It is a symbol, so that it cannot collide with a member of a
 // subclass.
@@ -15,20 +15,20 @@ const OWN_ENTRIES = ['instance', 'repeats_calls', 'moves', 'succeeds'];
 /**
  * Returns a copy of the option authextra for JSON.stringify.
  * @param {unknown} given
- * @param {Losses} losses
+ * @param {Warnings} warnings
  * @returns {Kwargs}
  */
-function readAuthExtra(given, losses) {
+function readAuthExtra(given, warnings) {
   if (given === undefined) return {};
   let copy;
   try {
-    copy = JSON.parse(programFields([given], losses.inValues('authextra')).slice(1));
+    copy = JSON.parse(programFields([given], warnings.inValues('authextra')).slice(1));
   } catch (error) {
     throw new TypeError(`authextra cannot be sent: ${text(error)}`, { cause: error });
   }
   if (typeof copy !== 'object' || copy === null || Array.isArray(copy)) throw new TypeError('authextra must be an object');
   const ignored = OWN_ENTRIES.filter((name) => name in copy);
-  if (ignored.length > 0) losses.inOptions('authextra', `ignoring entries that the package sets itself: ${ignored.join(', ')}`);
+  if (ignored.length > 0) warnings.inOptions('authextra', `ignoring entries that the package sets itself: ${ignored.join(', ')}`);
   return copy;
 }
 

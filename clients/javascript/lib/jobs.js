@@ -18,18 +18,18 @@ const { scopes } = require('./scope');
 /** @typedef {{run: Job, running: boolean, due: number, backoff: number}} JobState */
 
 // The share of the lease's duration that a job may use. The rest is left for it to stop.
-const USABLE = 0.9;
+const USABLE_SHARE = 0.9;
 const RESTART_PAUSE = 1000; // milliseconds before restarting a job that has returned by itself
 const FIRST_BACKOFF = 500;
 const MAX_BACKOFF = 30_000;
 // The maximum backoff after a run longer than MAX_BACKOFF. It gives routers time to move a pool's job to another worker.
-const MOVING_BACKOFF = 2000;
+const LONG_RUN_BACKOFF = 2000;
 const STABLE_RUN = 300_000; // a run of more milliseconds than this resets the backoff
 const REFUSED_PAUSE = 500; // milliseconds to wait after a failed lease request
 const RECALLED_PAUSE = 50; // milliseconds to wait after a lease that had to be released as soon as it was granted
 
 /** A lease that this instance holds. */
-class Tenure {
+class HeldLease {
   finish = new Flag();
   #loss = new AbortController();
 
@@ -38,7 +38,7 @@ class Tenure {
    * @param {Progress} progress
    */
   constructor(grant, progress = new Progress()) {
-    const tenure = this;
+    const heldLease = this;
     this.until = grant.until;
     this.progress = progress;
     /** The public Lease that is passed to jobs. @type {Lease} */
@@ -46,15 +46,15 @@ class Tenure {
       term: grant.term,
       signal: this.#loss.signal,
       get finishing() {
-        return tenure.finish.isSet || this.lost;
+        return heldLease.finish.isSet || this.lost;
       },
       get lost() {
         // Read the clock too, because the expiry timer is late after a pause of the process.
-        return this.signal.aborted || performance.now() >= tenure.until;
+        return this.signal.aborted || performance.now() >= heldLease.until;
       },
       async sleep(milliseconds) {
-        await waitAny([tenure.finish], milliseconds);
-        await platform.nextTurn(); // waitAny does not yield to the event loop once the flag is set
+        await waitAny([heldLease.finish], milliseconds);
+        await platform.yieldToLoop(); // waitAny does not yield to the event loop once the flag is set
       },
     };
   }
@@ -90,7 +90,7 @@ class Jobs {
   /** @type {Session | undefined} */
   #session;
   /** The procedures that may have a lease. The first one names the service in requests for the lease. @type {Procedure[]} */
-  #anchors = [];
+  #candidates = [];
   /** Maps the procedures that were tried and have no lease to the router's error. @type {Map<Procedure, CallError>} */
   #leaseless = new Map();
   #offered = new Flag();
@@ -119,7 +119,7 @@ class Jobs {
    */
   offer(session, registered) {
     this.#session = registered.length > 0 ? session : undefined;
-    this.#anchors = registered;
+    this.#candidates = registered;
     this.#leaseless.clear();
     this.#offered.set();
   }
@@ -134,7 +134,7 @@ class Jobs {
       } else if (pause > 0) {
         await waitAny([this.#stopping], pause);
       } else {
-        await this.#turn(this.#session, this.#anchors[0]);
+        await this.#acquireAndRun(this.#session, this.#candidates[0]);
       }
     }
   }
@@ -147,34 +147,34 @@ class Jobs {
   /**
    * Asks for the lease once, and runs the jobs if it is granted.
    * @param {Session} session
-   * @param {Procedure} anchor
+   * @param {Procedure} procedure
    */
-  async #turn(session, anchor) {
-    const asking = this.#request(session, anchor);
+  async #acquireAndRun(session, procedure) {
+    const asking = this.#request(session, procedure);
     await waitAny([settled(asking), this.#stopping]);
     if (this.#stopping.isSet) {
-      await this.#release(session, anchor); // the router may already have granted the lease
+      await this.#release(session, procedure); // the router may already have granted the lease
       return;
     }
     const grant = await asking;
     if (!grant) {
-      if (!this.#tryNext(anchor)) await waitAny([this.#stopping, session.retired], REFUSED_PAUSE);
+      if (!this.#tryNext(procedure)) await waitAny([this.#stopping, session.retired], REFUSED_PAUSE);
     } else if (grant.held) {
       const usable = !grant.recalled && performance.now() < grant.until;
-      if (usable) await this.#hold(session, anchor, new Tenure(grant, this.#progress));
-      await this.#release(session, anchor);
+      if (usable) await this.#runUnderLease(session, procedure, new HeldLease(grant, this.#progress));
+      await this.#release(session, procedure);
       if (!usable) await waitAny([this.#stopping], RECALLED_PAUSE);
     }
   }
 
   /**
    * Moves a procedure without a lease to the end of #candidates, and reports whether an untried procedure remains.
-   * @param {Procedure} anchor
+   * @param {Procedure} procedure
    */
-  #tryNext(anchor) {
-    if (!this.#leaseless.has(anchor) || !this.#anchors.includes(anchor)) return false;
-    this.#anchors = [...this.#anchors.filter((other) => other !== anchor), anchor];
-    const refusal = this.#leaseless.get(this.#anchors[0]);
+  #tryNext(procedure) {
+    if (!this.#leaseless.has(procedure) || !this.#candidates.includes(procedure)) return false;
+    this.#candidates = [...this.#candidates.filter((other) => other !== procedure), procedure];
+    const refusal = this.#leaseless.get(this.#candidates[0]);
     if (!refusal) return true;
     this.#logRefusal(refusal);
     this.#leaseless.clear();
@@ -183,24 +183,24 @@ class Jobs {
 
   /**
    * @param {Session} session
-   * @param {Procedure} anchor
-   * @param {Tenure} tenure
+   * @param {Procedure} procedure
+   * @param {HeldLease} heldLease
    */
-  async #hold(session, anchor, tenure) {
-    const { lease } = tenure;
+  async #runUnderLease(session, procedure, heldLease) {
+    const { lease } = heldLease;
     const returned = new Flag();
     const anyRunning = () => this.#jobs.some((job) => job.running);
     this.#logger.info(`lease acquired in term ${lease.term}`);
-    void this.#renew(session, anchor, tenure);
+    void this.#renew(session, procedure, heldLease);
     while (!lease.finishing && !this.#stopping.isSet) {
       returned.clear();
       for (const job of this.#jobs) {
-        if (!job.running && job.due <= performance.now()) void this.#runJob(job, tenure, returned);
+        if (!job.running && job.due <= performance.now()) void this.#runJob(job, heldLease, returned);
       }
       if (!anyRunning()) break;
-      await waitAny([returned, tenure.finish, this.#stopping], this.#untilDue());
+      await waitAny([returned, heldLease.finish, this.#stopping], this.#untilDue());
     }
-    tenure.finish.set();
+    heldLease.finish.set();
     while (anyRunning()) {
       returned.clear();
       await waitAny([returned]);
@@ -209,27 +209,27 @@ class Jobs {
       const hint = 'one possible cause is code that blocks the event loop, which belongs in a worker thread';
       this.#logger.warn(`lease of term ${lease.term} lost; ${hint}`);
     }
-    tenure.lose();
+    heldLease.lose();
   }
 
   /**
    * @param {JobState} job
-   * @param {Tenure} tenure
+   * @param {HeldLease} heldLease
    * @param {Flag} returned
    */
-  async #runJob(job, tenure, returned) {
-    const { lease } = tenure;
+  async #runJob(job, heldLease, returned) {
+    const { lease } = heldLease;
     const began = performance.now();
     job.running = true;
     try {
-      await tenure.run(job.run, this.#owner);
+      await heldLease.run(job.run, this.#owner);
       job.backoff = FIRST_BACKOFF;
       if (!lease.finishing) job.due = performance.now() + RESTART_PAUSE;
     } catch (error) {
       if (lease.lost && /** @type {any} */ (error)?.name === 'AbortError') return;
       const ran = performance.now() - began;
       if (ran > STABLE_RUN) job.backoff = FIRST_BACKOFF;
-      else if (ran > MAX_BACKOFF) job.backoff = Math.min(job.backoff, MOVING_BACKOFF);
+      else if (ran > MAX_BACKOFF) job.backoff = Math.min(job.backoff, LONG_RUN_BACKOFF);
       this.#failed = true;
       this.#logger.error(`job ${job.run.name || 'without a name'} failed; next attempt in ${job.backoff / 1000} s: ${trace(error)}`);
       job.due = performance.now() + job.backoff;
@@ -243,40 +243,40 @@ class Jobs {
   /**
    * Renews the lease until it is lost.
    * @param {Session} session
-   * @param {Procedure} anchor
-   * @param {Tenure} tenure
+   * @param {Procedure} procedure
+   * @param {HeldLease} heldLease
    */
-  async #renew(session, anchor, tenure) {
-    const { lease } = tenure;
+  async #renew(session, procedure, heldLease) {
+    const { lease } = heldLease;
     while (!lease.lost) {
-      const expiry = setTimeout(() => tenure.lose(), tenure.until - performance.now());
-      const grant = await this.#request(session, anchor);
+      const expiry = setTimeout(() => heldLease.lose(), heldLease.until - performance.now());
+      const grant = await this.#request(session, procedure);
       clearTimeout(expiry);
       if (!grant?.held || grant.term !== lease.term || lease.lost) break;
-      tenure.until = grant.until;
-      if (grant.recalled) tenure.finish.set();
+      heldLease.until = grant.until;
+      if (grant.recalled) heldLease.finish.set();
     }
-    tenure.lose();
+    heldLease.lose();
   }
 
   /**
    * Takes or renews the lease. The router answers at a change, or after a fifth of the lease's duration.
    * @param {Session} session
-   * @param {Procedure} anchor
+   * @param {Procedure} procedure
    * @returns {Promise<Grant | undefined>}
    */
-  async #request(session, anchor) {
+  async #request(session, procedure) {
     session.hasJob = true;
     const sent = performance.now();
     try {
-      const [, , , [answer]] = await this.#call(session, anchor, 'wamp.service.lease', { wait: true });
+      const [, , , [answer]] = await this.#call(session, procedure, 'wamp.service.lease', { wait: true });
       this.#refusal = '';
       this.#leaseless.clear();
-      return { held: answer.held, term: answer.term, recalled: answer.release, until: sent + USABLE * answer.duration };
+      return { held: answer.held, term: answer.term, recalled: answer.release, until: sent + USABLE_SHARE * answer.duration };
     } catch (error) {
       // A router that stops removes the registrations of a session that moves.
-      if (!(error instanceof CallError) || error instanceof SessionLostError || session.invited.isSet) return undefined;
-      if (error.error === INVALID_ARGUMENT) this.#leaseless.set(anchor, error); // the procedure belongs to no WampService
+      if (!(error instanceof CallError) || error instanceof SessionLostError || session.routerStops.isSet) return undefined;
+      if (error.error === INVALID_ARGUMENT) this.#leaseless.set(procedure, error); // the procedure belongs to no WampService
       else this.#logRefusal(error);
       return undefined;
     }
@@ -290,27 +290,27 @@ class Jobs {
 
   /**
    * @param {Session} session
-   * @param {Procedure} anchor
+   * @param {Procedure} procedure
    */
-  async #release(session, anchor) {
-    await this.#call(session, anchor, 'wamp.service.release', {}).catch(() => {}); // a lease that is not released expires
+  async #release(session, procedure) {
+    await this.#call(session, procedure, 'wamp.service.release', {}).catch(() => {}); // a lease that is not released expires
   }
 
   /**
    * @param {Session} session
-   * @param {Procedure} anchor
+   * @param {Procedure} procedure
    * @param {string} uri
    * @param {Kwargs} kwargs
    */
-  async #call(session, anchor, uri, kwargs) {
+  async #call(session, procedure, uri, kwargs) {
     const failed = this.#failed || undefined;
     this.#failed = false;
     const reading = this.#progress.report();
-    const { answer } = session.request(CALL, fields({}, uri, [anchor.uri], { ...kwargs, match: anchor.match, failed, reading }));
+    const { answer } = session.request(CALL, fields({}, uri, [procedure.uri], { ...kwargs, match: procedure.match, failed, reading }));
     await waitAny([settled(answer), session.retired]);
     if (session.retired.isSet) throw new SessionLostError('the session has no registrations any more', false);
     return answer;
   }
 }
 
-module.exports = { Jobs, Tenure };
+module.exports = { Jobs, HeldLease };

@@ -48,7 +48,7 @@ async function watchLateFailure(program, logger, signaled) {
   // Once run has returned, a correct program may close resources that main still uses. Then only a CallError sets the exit status.
   let abandoned = false;
   program.catch((error) => reportLateFailure(error, logger, !signaled && (!abandoned || error instanceof CallError)));
-  await platform.nextTurn();
+  await platform.yieldToLoop();
   abandoned = true;
 }
 

@@ -42,7 +42,7 @@ export interface Socket {
 export type Dial = (address: string, headers: Record<string, string>, listener: SocketListener) => Socket;
 
 /** An Autobahn session that sends and receives through the package's session. */
-export interface Guest {
+export interface SessionAdapter {
   readonly session: AutobahnSession;
   hasSubscription(subscription: number): boolean;
   /** Gets each message that is not for the package, and each EVENT. */
@@ -61,7 +61,7 @@ export interface Platform {
   /** Like AsyncLocalStorage. In a browser, a value lasts only until the function's first await. */
   createStorage<T>(): { getStore(): T | undefined; run<R>(value: T, action: () => R): R; disable?(): void };
   /** Resolves after one pass of the event loop. */
-  nextTurn(): Promise<void>;
+  yieldToLoop(): Promise<void>;
   /** Calls a function at SIGTERM or Ctrl-C. The function that it returns is called when the services have stopped. */
   onSignal(signaled: (signal: string) => void): () => void;
   /** Sets the exit status to 1, unless the program has chosen one. */
@@ -69,5 +69,5 @@ export interface Platform {
   Result: typeof Result;
   /** Reports whether a thrown value is an autobahn.Error, which has a URI and arguments. */
   isLibraryError(error: unknown): boolean;
-  createGuest?(host: Session): Guest;
+  createAdapter?(host: Session): SessionAdapter;
 }

@@ -22,10 +22,10 @@ const { Throttle } = require('./warnings');
 /** @import { LocalSession } from './local' */
 /** @import { Request, Session } from './session' */
 /** @import { Source } from './traces' */
-/** @import { Losses } from './warnings' */
+/** @import { Warnings } from './warnings' */
 /** @typedef {Handler<any, Kwargs, unknown, Required<Invocation>>} CalledHandler */
 /** @typedef {{uri: string, match: string, handler: CalledHandler, options: ProcedureOptions, hooks?: Hook[]}} ProcedureDeclaration */
-/** @typedef {{connection: Connection, handlers: RunningHandlers, logger: Logger, losses: Losses, maxBacklog: number}} Owner */
+/** @typedef {{connection: Connection, handlers: RunningHandlers, logger: Logger, warnings: Warnings, maxBacklog: number}} Owner */
 
 const RUNTIME_ERROR = 'wamp.error.runtime_error';
 // A generator is paused while more bytes than this wait to be sent.
@@ -40,7 +40,7 @@ class Procedure {
   #owner;
   #onLoss;
   #badArguments = new Throttle((line) => this.#owner.logger.warn(line));
-  #warnOfIterable = () => this.#owner.losses.inIterable(this.uri);
+  #warnOfIterable = () => this.#owner.warnings.inIterable(this.uri);
   /** The session to which #registration belongs. @type {Session | undefined} */
   #session;
   #registration = 0;
@@ -59,7 +59,7 @@ class Procedure {
     this.#hooks = hooks;
     this.#options = options;
     this.#owner = owner;
-    this.#onLoss = owner.losses.inValues(uri);
+    this.#onLoss = owner.warnings.inValues(uri);
   }
 
   /** Whether the router has refused the registration, and has said that the procedure has no lease for this session. */
@@ -220,8 +220,8 @@ class Procedure {
     if (error instanceof ArgumentError) {
       this.#badArguments.log(`refused the arguments of ${invocation.procedure}: ${JSON.stringify(error.args[0])}`);
     }
-    if (isChosen(error)) {
-      return fields({}, error.error) + payload(error.args, error.kwargs, this.#owner.losses.inErrors(this.uri));
+    if (isApplicationError(error)) {
+      return fields({}, error.error) + payload(error.args, error.kwargs, this.#owner.warnings.inErrors(this.uri));
     }
     if (errorUri(error, invocation) === CANCELED) return toError(CANCELED, ['the handler was canceled']);
     logger.error(`the handler of ${invocation.procedure} failed: ${trace(error)}`);
@@ -244,7 +244,7 @@ function isNested(error) {
  * @param {any} error
  * @returns {boolean}
  */
-function isChosen(error) {
+function isApplicationError(error) {
   return !isNested(error) && (error instanceof ApplicationError || platform.isLibraryError(error)) && isUri(error.error);
 }
 
@@ -255,7 +255,7 @@ function isChosen(error) {
  * @returns {string}
  */
 function errorUri(error, invocation) {
-  if (error instanceof PayloadError || isChosen(error)) return error.error;
+  if (error instanceof PayloadError || isApplicationError(error)) return error.error;
   return invocation.signal.aborted && error?.name === 'AbortError' ? CANCELED : RUNTIME_ERROR;
 }
 
@@ -283,7 +283,7 @@ async function stream(session, request, items, { details, signal }, onLoss) {
     }
     while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
     if ('protectLease' in session) await session.protectLease();
-    await platform.nextTurn(); // a generator that never waits must not block renewals of the lease
+    await platform.yieldToLoop(); // a generator that never waits must not block renewals of the lease
     throwIfAborted(signal);
   }
   return details.receive_progress ? new platform.Result() : collected;

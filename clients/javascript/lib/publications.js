@@ -11,7 +11,7 @@ const { PUBLISH } = require('./messages');
 /** @import { Connection } from './connection' */
 /** @import { Request, Session } from './session' */
 /** @import { TraceOptions } from './traces' */
-/** @import { Losses } from './warnings' */
+/** @import { Warnings } from './warnings' */
 
 /** @typedef {{name: string, expected: string, accepts: (value: any) => boolean}} OptionRule */
 
@@ -45,9 +45,9 @@ const OPTIONS = ['kwargs', ...Object.keys(WAMP_OPTIONS), ...ATTRIBUTE_OPTIONS];
  * Returns a copy of the options for PUBLISH.
  * @param {string} topic
  * @param {PublishOptions} options
- * @param {Losses} losses
+ * @param {Warnings} warnings
  */
-function toWampOptions(topic, options, losses) {
+function toWampOptions(topic, options, warnings) {
   /** @type {Record<string, unknown>} */
   const converted = {};
   for (const option in WAMP_OPTIONS) {
@@ -62,7 +62,7 @@ function toWampOptions(topic, options, losses) {
     // A class may have a method of this name, or a getter that returns null for "none".
     const isUnset = (!value || typeof value === 'function') && !Object.keys(options).includes(option);
     if (!isUnset) throw new TypeError(mismatch);
-    losses.inOptions(topic, `ignoring the inherited option ${mismatch}`);
+    warnings.inOptions(topic, `ignoring the inherited option ${mismatch}`);
   }
   return Object.assign(converted, toAttributeOptions(options));
 }
@@ -80,15 +80,15 @@ class Publication {
    * @param {string} topic
    * @param {readonly any[]} args
    * @param {PublishOptions} options
-   * @param {Losses} losses
+   * @param {Warnings} warnings
    */
-  constructor(topic, args, options, losses) {
+  constructor(topic, args, options, warnings) {
     checkUri(topic);
     checkOptions(options, OPTIONS);
     this.topic = topic;
-    this.options = toWampOptions(topic, options, losses);
-    this.payload = encodeArguments(args, options.kwargs ?? undefined, losses.inValues(topic));
-    warnOfIgnoredAudience(topic, options, losses);
+    this.options = toWampOptions(topic, options, warnings);
+    this.payload = encodeArguments(args, options.kwargs ?? undefined, warnings.inValues(topic));
+    warnOfIgnoredAudience(topic, options, warnings);
   }
 
   /** Whether it is certain that the event has reached no subscriber and no history. */
@@ -149,7 +149,7 @@ class Publisher {
   async #send(publication, deadline) {
     // The previous attempt's session may still be closing.
     if (publication.session) await waitAny([publication.session.ended], deadline - performance.now());
-    const session = this.#connection.atOnce ?? (await this.#connection.wait(deadline - performance.now()));
+    const session = this.#connection.usableNow ?? (await this.#connection.wait(deadline - performance.now()));
     if (!session || performance.now() >= deadline) {
       if (publication.unsent) throw notConnected(this.#connection.failure, this.#connection.refusal);
       return;

@@ -37,7 +37,7 @@ const { sending } = require('./traces');
 // A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
 const STOPPED_PAUSE = 100;
 // After a restart, the milliseconds to wait for the previous run's session to end. An open stream can keep that session open forever.
-const RESTART_PATIENCE = 2000;
+const RESTART_TIMEOUT = 2000;
 
 /** @returns {Declarations} */
 function noDeclarations() {
@@ -83,7 +83,7 @@ class Run {
    */
   constructor(settings, declared, report) {
     this.logger = settings.logger;
-    this.losses = settings.losses;
+    this.warnings = settings.warnings;
     this.maxBacklog = settings.maxBacklog;
     this.#settings = settings;
     this.#declared = declared;
@@ -177,7 +177,7 @@ class Run {
     if (!this.running || this.#closed.isSet) await this.#refuse();
     this.requests.add();
     try {
-      return await callEach(call, this.losses, (each) => this.#perform(each));
+      return await callEach(call, this.warnings, (each) => this.#perform(each));
     } finally {
       this.requests.done();
     }
@@ -220,7 +220,7 @@ class Run {
     const earlier = this.#previous?.running;
     if (this.#previous && earlier) {
       await waitAny([this.#previous.#closed]);
-      await waitAny([settled(earlier)], RESTART_PATIENCE);
+      await waitAny([settled(earlier)], RESTART_TIMEOUT);
       this.#previous = undefined;
     }
     this.#served.begin();

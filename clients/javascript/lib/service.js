@@ -1,6 +1,6 @@
 // The class Service. index.d.ts documents its members.
 'use strict';
-const { CALL_ALL, newCallOfAll } = require('./addressed');
+const { CALL_ALL, prepareCallAll } = require('./addressed');
 const { refuseMisplacedAudience } = require('./audiences');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkChoice, checkFunction, checkOptions, checkPositiveInteger, checkUri, isDuration } = require('./checks');
@@ -159,7 +159,7 @@ class Service {
     const position = resume === true ? '' : resume === false ? undefined : resume;
     if (onGap && position === undefined) throw new TypeError('onGap needs resume');
     checkUri(topic, match);
-    if (resume === null) this.#settings.losses.inOptions(topic, 'resume is null, so missed events are lost; pass position ?? true');
+    if (resume === null) this.#settings.warnings.inOptions(topic, 'resume is null, so missed events are lost; pass position ?? true');
     const { hooks } = this.#declared;
     const declaration = { uri: topic, match, handler, hooks, onGap, onRefused, position, retained, saved: Boolean(position) };
     const key = `${match} ${topic}`;
@@ -228,7 +228,7 @@ class Service {
   call(uri, args = [], options = {}, misplaced) {
     try {
       this.#warnOfFourthArgument('call', uri, misplaced);
-      return this.#run.current.call(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#settings.losses));
+      return this.#run.current.call(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#settings.warnings));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -240,7 +240,7 @@ class Service {
    * @param {api.CallAllOptions} options
    */
   [CALL_ALL](uri, args, options) {
-    return this.#run.current.callAll(newCallOfAll(uri, args, options, this.#settings.losses));
+    return this.#run.current.callAll(prepareCallAll(uri, args, options, this.#settings.warnings));
   }
 
   /**
@@ -251,8 +251,8 @@ class Service {
    */
   stream(uri, args = [], options = {}, misplaced) {
     this.#warnOfFourthArgument('stream', uri, misplaced);
-    const { losses, maxBacklog } = this.#settings;
-    return openStream(() => new Call(uri, args, options, null, losses), (call) => this.#run.current.call(call), maxBacklog);
+    const { warnings, maxBacklog } = this.#settings;
+    return openStream(() => new Call(uri, args, options, null, warnings), (call) => this.#run.current.call(call), maxBacklog);
   }
 
   /**
@@ -265,7 +265,7 @@ class Service {
     try {
       refuseMisplacedAudience(misplaced);
       this.#warnOfFourthArgument('publish', topic, misplaced);
-      return this.#run.current.publish(new Publication(topic, args, options, this.#settings.losses));
+      return this.#run.current.publish(new Publication(topic, args, options, this.#settings.warnings));
     } catch (/** @type {any} */ error) {
       const failure = Promise.reject(error);
       if (error?.cause instanceof PayloadError) {
@@ -315,7 +315,7 @@ class Service {
    */
   #warnOfFourthArgument(method, uri, misplaced) {
     if (!misplaced || Object.keys(misplaced).length === 0) return;
-    this.#settings.losses.inOptions(uri, `${method} ignores its fourth argument; pass options in the third`);
+    this.#settings.warnings.inOptions(uri, `${method} ignores its fourth argument; pass options in the third`);
   }
 
   #checkNotStarted() {

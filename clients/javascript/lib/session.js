@@ -13,7 +13,7 @@ const { OpenSubscribes } = require('./sharing');
 const { Watch } = require('./watch');
 
 /** @import { Kwargs } from '..' */
-/** @import { Guest } from './platform' */
+/** @import { SessionAdapter } from './platform' */
 /** @import { Settings } from './settings' */
 /** @typedef {(message: any[], data: string) => void} Receiver Gets a message, decoded and as it was sent. */
 
@@ -88,7 +88,7 @@ class Session {
   /** The session has ended, or stays open only for the answers to its calls. Nothing is registered or subscribed in it. */
   retired = new Flag();
   /** Set when the router announces that it is stopping, and asks the client to move to another router. */
-  invited = new Flag();
+  routerStops = new Flag();
   /** The last step of the move has begun, so the router would refuse a new request. */
   moving = false;
   /** Delays retried calls until the session is set up. It is active only in the session that follows a move. */
@@ -128,8 +128,8 @@ class Session {
   #socket;
   /** @type {Watch | undefined} */
   #watch;
-  /** @type {Guest | undefined} */
-  #guest;
+  /** @type {SessionAdapter | undefined} */
+  #adapter;
   /** The session has asked for a lease. */
   hasJob = false;
 
@@ -155,16 +155,16 @@ class Session {
 
   /** Autobahn's view of this session, or null in a browser. */
   get autobahn() {
-    this.#guest ??= platform.createGuest?.(this);
-    return this.#guest?.session ?? null;
+    this.#adapter ??= platform.createAdapter?.(this);
+    return this.#adapter?.session ?? null;
   }
 
   /**
    * Reports whether the program has a subscription through Autobahn too.
    * @param {number} subscription
    */
-  guestShares(subscription) {
-    return this.#guest?.hasSubscription(subscription) ?? false;
+  autobahnShares(subscription) {
+    return this.#adapter?.hasSubscription(subscription) ?? false;
   }
 
   /**
@@ -173,7 +173,7 @@ class Session {
    * @param {number} subscription
    */
   unsubscribe(key, subscription) {
-    if (this.subscribers.has(subscription) || this.guestShares(subscription) || this.openSubscribes.defer(key, subscription)) return;
+    if (this.subscribers.has(subscription) || this.autobahnShares(subscription) || this.openSubscribes.defer(key, subscription)) return;
     this.request(messages.UNSUBSCRIBE, `,${subscription}`).answer.catch(() => {}); // after an error, the subscription is gone too
   }
 
@@ -188,14 +188,14 @@ class Session {
   }
 
   /** Whether the page was suspended, and the router has not answered since. */
-  get inDoubt() {
-    return this.#watch?.inDoubt() ?? false;
+  get isSuspect() {
+    return this.#watch?.isSuspect() ?? false;
   }
 
   /**
    * Ends the session when the router has sent nothing for a time.
    * @param {number} timeout in milliseconds
-   * @param {() => void} onConfirmed called when inDoubt has become false
+   * @param {() => void} onConfirmed called when isSuspect has become false
    */
   watch(timeout, onConfirmed) {
     this.#watch = new Watch(this.#socket, timeout, {
@@ -225,7 +225,7 @@ class Session {
       request.lose('the session has moved', false);
     }
     this.retired.set();
-    this.#regulate();
+    this.#updateReading();
   }
 
   /**
@@ -240,7 +240,7 @@ class Session {
     this.retired.set();
     this.#watch?.stop();
     this.#socket.close();
-    this.#guest?.end();
+    this.#adapter?.end();
     for (const request of this.#requests.values()) request.lose(cause, wasNotExecuted(request));
     this.#requests.clear();
     for (const interrupt of this.invocations.values()) interrupt();
@@ -277,7 +277,7 @@ class Session {
     } catch (error) {
       request.reject(error instanceof PayloadError ? error.forCaller() : error);
     }
-    this.#regulate();
+    this.#updateReading();
     return request;
   }
 
@@ -303,7 +303,7 @@ class Session {
 
   share() {
     this.shared = true;
-    this.#regulate();
+    this.#updateReading();
   }
 
   /**
@@ -314,14 +314,14 @@ class Session {
   setBehind(request, behind) {
     if (behind && this.#requests.has(request.id)) this.#behind.add(request);
     else this.#behind.delete(request);
-    this.#regulate();
+    this.#updateReading();
   }
 
   /**
    * Pauses reading from the socket while the session's only work is streams with slow readers, or resumes it. WAMP has no flow control for
    * one call, and the answers that renew a lease arrive on the same socket.
    */
-  #regulate() {
+  #updateReading() {
     const otherWork = this.shared || this.callees.size + this.subscribers.size > 0 || this.#requests.size > this.#behind.size;
     const reading = this.#behind.size === 0 || otherWork;
     if (reading === this.#reading || !this.#socket.setReading) return;
@@ -359,7 +359,7 @@ class Session {
     if (this.ended.isSet) return;
     try {
       const message = decode(data);
-      if (!this.#dispatch(message, data)) this.#guest?.receive(message);
+      if (!this.#dispatch(message, data)) this.#adapter?.receive(message);
     } catch (error) {
       this.end(`invalid message from the router: ${text(error)}`);
     }
@@ -376,7 +376,7 @@ class Session {
         this.callees.get(message[2])?.(message, data);
         return this.callees.has(message[2]);
       case messages.EVENT:
-        if (message[1] === NO_SUBSCRIPTION && message[3].topic === STOP_NOTICE) this.invited.set();
+        if (message[1] === NO_SUBSCRIPTION && message[3].topic === STOP_NOTICE) this.routerStops.set();
         this.subscribers.get(message[1])?.(message, data);
         return false;
       case messages.INTERRUPT:

@@ -7,7 +7,7 @@ const { readHeaders } = require('./headers');
 const { readAuthExtra } = require('./identity');
 const { platform } = require('./node/index');
 const { redactInvalid } = require('./passwords');
-const { Losses } = require('./warnings');
+const { Warnings } = require('./warnings');
 
 /** @import { Logger, ServiceOptions } from '..' */
 /** @import { Environment, Login } from './platform' */
@@ -36,7 +36,7 @@ function readSettings(options, env) {
   checkPositiveInteger('maxBacklog', options.maxBacklog);
   const defaults = platform.defaults();
   const logger = options.logger ?? defaultLogger;
-  const losses = new Losses(logger);
+  const warnings = new Warnings(logger);
   return {
     addresses: addresses(options.address, env.WAMP_ADDRESS || defaults.address),
     realm: options.realm || env.WAMP_REALM || 'realm1',
@@ -44,7 +44,7 @@ function readSettings(options, env) {
     dial: platform.dialer(options, env),
     headers: readHeaders(options.headers),
     login: login(options, env, logger),
-    authextra: readAuthExtra(options.authextra, losses),
+    authextra: readAuthExtra(options.authextra, warnings),
     /** If undefined, the platform chooses the timeout, in Node.js by whether the router announces heartbeats. */
     silenceTimeout: duration(options.silenceTimeout, 'silenceTimeout', env, 'WAMP_SILENCE_TIMEOUT'),
     redialAfter: duration(options.redialAfter, 'redialAfter', env, 'WAMP_REDIAL_AFTER') ?? defaults.redialAfter,
@@ -52,7 +52,7 @@ function readSettings(options, env) {
     maxMessageSize: options.maxMessageSize ?? 16 << 20,
     maxBacklog: options.maxBacklog ?? DEFAULT_LIMIT,
     logger,
-    losses,
+    warnings,
   };
 }
 

@@ -7,7 +7,7 @@ class OpenSubscribes {
   #release;
   /**
    * Maps a topicKey to its unanswered SUBSCRIBE requests, and the subscription ids whose UNSUBSCRIBE is deferred.
-   * @type {Map<string, {requests: Set<number>, spare: Set<number>}>}
+   * @type {Map<string, {requests: Set<number>, deferred: Set<number>}>}
    */
   #topics = new Map();
 
@@ -21,7 +21,7 @@ class OpenSubscribes {
    * @param {number} request
    */
   begin(key, request) {
-    const topic = this.#topics.get(key) ?? { requests: new Set(), spare: new Set() };
+    const topic = this.#topics.get(key) ?? { requests: new Set(), deferred: new Set() };
     topic.requests.add(request);
     this.#topics.set(key, topic);
   }
@@ -36,7 +36,7 @@ class OpenSubscribes {
     topic?.requests.delete(request);
     if (!topic || topic.requests.size > 0) return;
     this.#topics.delete(key);
-    for (const subscription of topic.spare) this.#release(key, subscription);
+    for (const subscription of topic.deferred) this.#release(key, subscription);
   }
 
   /** @param {string} key */
@@ -50,7 +50,7 @@ class OpenSubscribes {
    * @param {number} subscription
    */
   defer(key, subscription) {
-    this.#topics.get(key)?.spare.add(subscription);
+    this.#topics.get(key)?.deferred.add(subscription);
     return this.#topics.has(key);
   }
 }

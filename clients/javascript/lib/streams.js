@@ -11,7 +11,7 @@ const { throwIfAborted } = require('./signals');
 /** @import { Call } from './calls' */
 
 // The reason with which a call is canceled when its reader has left.
-const LEFT = new CallError(CANCELED, ['the caller has canceled the call']);
+const READER_CLOSED = new CallError(CANCELED, ['the caller has canceled the call']);
 
 /**
  * Returns a generator whose first next begins the call.
@@ -33,7 +33,7 @@ function openStream(create, perform, limit) {
   for (const name of /** @type {const} */ (['return', 'throw'])) {
     const close = items[name].bind(items);
     items[name] = (/** @type {any} */ value) => {
-      call.cancel(LEFT);
+      call.cancel(READER_CLOSED);
       return close(value);
     };
   }
@@ -71,7 +71,7 @@ async function* read(call, perform, limit) {
     call.setBehind(items.halfFull);
     yield item;
   }
-  if (call.reason === LEFT) return;
+  if (call.reason === READER_CLOSED) return;
   if (call.canceled.isSet) throw call.reason;
   const last = await result;
   if (last !== null) yield last;

@@ -1,12 +1,12 @@
 // The test client. testing.d.ts documents its members.
 'use strict';
-const { CALL_ALL, callEach, newCallOfAll } = require('./addressed');
+const { CALL_ALL, callEach, prepareCallAll } = require('./addressed');
 const { ATTRIBUTE_OPTIONS, admitsAttributes, attributeIn, toAttributeOptions } = require('./audiences');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkFunction, checkOptions, checkUri, encodeArguments } = require('./checks');
 const { handleEvent } = require('./events');
 const { Flag, settled, waitAny } = require('./flag');
-const { Tenure } = require('./jobs');
+const { HeldLease } = require('./jobs');
 const { decode, encode, fields } = require('./json');
 const { LimitedProcedure } = require('./limited');
 const { LocalSession } = require('./local');
@@ -105,7 +105,7 @@ class TestRun extends Run {
 
   /** @param {Call} call */
   callAll(call) {
-    return callEach(call, this.losses, (each) => this.call(each));
+    return callEach(call, this.warnings, (each) => this.call(each));
   }
 
   /** @param {Publication} publication */
@@ -233,7 +233,7 @@ class TestClient {
    * @returns {Promise<any>}
    */
   async call(uri, args = [], { caller, term = 1, ...options } = {}) {
-    return this.#invoke(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#run.losses), caller, term);
+    return this.#invoke(new Call(uri, args, options, DEFAULT_TIMEOUT, this.#run.warnings), caller, term);
   }
 
   /**
@@ -242,8 +242,8 @@ class TestClient {
    * @param {api.TestCallOptions} options
    */
   [CALL_ALL](uri, args, { caller, term = 1, ...options }) {
-    const { losses } = this.#run;
-    return callEach(newCallOfAll(uri, args, options, losses), losses, (each) => this.#invoke(each, caller, term));
+    const { warnings } = this.#run;
+    return callEach(prepareCallAll(uri, args, options, warnings), warnings, (each) => this.#invoke(each, caller, term));
   }
 
   /**
@@ -252,8 +252,8 @@ class TestClient {
    * @param {api.TestCallOptions} options
    */
   stream(uri, args = [], { caller, term = 1, ...options } = {}) {
-    const { losses, maxBacklog } = this.#run;
-    return openStream(() => new Call(uri, args, options, null, losses), (call) => this.#invoke(call, caller, term), maxBacklog);
+    const { warnings, maxBacklog } = this.#run;
+    return openStream(() => new Call(uri, args, options, null, warnings), (call) => this.#invoke(call, caller, term), maxBacklog);
   }
 
   /**
@@ -275,7 +275,7 @@ class TestClient {
     checkUri(topic);
     checkOptions(options, ['kwargs', 'publisher', ...ATTRIBUTE_OPTIONS]);
     const run = this.#run;
-    const payload = encodeArguments(args, options.kwargs, run.losses.inValues(topic));
+    const payload = encodeArguments(args, options.kwargs, run.warnings.inValues(topic));
     if (run.realistic) await run.runSteps();
     if (!admitsAttributes(toAttributeOptions(options), run.serviceAttributes)) return String(run.history.length);
     const event = run.store(topic, disclose('publisher', options.publisher), payload);
@@ -287,18 +287,18 @@ class TestClient {
   startJobs({ term = 1 } = {}) {
     const run = this.#run;
     if (run.declared.jobs.length === 0) throw new Error('the Service has no job');
-    const tenure = new Tenure({ held: true, term, recalled: false, until: Infinity });
-    const outcomes = Promise.allSettled(run.declared.jobs.map((job) => tenure.run(job, run)));
+    const heldLease = new HeldLease({ held: true, term, recalled: false, until: Infinity });
+    const outcomes = Promise.allSettled(run.declared.jobs.map((job) => heldLease.run(job, run)));
     const returned = settled(outcomes);
     const wait = async () => {
       this.#jobs.delete(jobs);
       for (const outcome of await outcomes) {
-        if (outcome.status === 'rejected' && !(tenure.lease.lost && outcome.reason?.name === 'AbortError')) throw outcome.reason;
+        if (outcome.status === 'rejected' && !(heldLease.lease.lost && outcome.reason?.name === 'AbortError')) throw outcome.reason;
       }
     };
     /** @type {api.RunningJobs} */
     const jobs = {
-      lease: tenure.lease,
+      lease: heldLease.lease,
       async reading(topic) {
         while (![...run.readers.keys()].some((reader) => matches(reader, topic))) {
           if (returned.isSet) {
@@ -311,11 +311,11 @@ class TestClient {
         await Promise.all(run.readers.values());
       },
       finish() {
-        tenure.finish.set();
+        heldLease.finish.set();
         return wait();
       },
       lose() {
-        tenure.lose();
+        heldLease.lose();
         return wait();
       },
     };

@@ -173,7 +173,7 @@ class Topic {
     const details = message[3];
     if (details._position !== undefined && this.#pauseIfBehind()) return;
     if (this.#position !== undefined) this.#position = details._position ?? this.#position;
-    const alone = this.subscriptions.size === 1 && !this.#session?.guestShares(this.#id);
+    const alone = this.subscriptions.size === 1 && !this.#session?.autobahnShares(this.#id);
     const decoded = alone ? message : undefined; // several handlers each decode a copy, because they may change the arguments
     for (const subscription of this.subscriptions) {
       if (details.retained !== true || this.#getRetained.has(subscription)) subscription.receive(details, data, decoded);
@@ -184,7 +184,7 @@ class Topic {
   #pauseIfBehind() {
     const [subscription] = this.subscriptions;
     if (this.subscriptions.size !== 1 || !subscription.full || !subscription.position) return false;
-    if (this.#session?.openSubscribes.has(this.#key) || this.#session?.guestShares(this.#id)) return false;
+    if (this.#session?.openSubscribes.has(this.#key) || this.#session?.autobahnShares(this.#id)) return false;
     this.#paused = true;
     this.#unsubscribe();
     subscription.onRoom = () => {

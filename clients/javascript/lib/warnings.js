@@ -11,7 +11,7 @@ const MAX_MISTAKES = 1000;
 const THROTTLE_INTERVAL = 10_000;
 
 /** Rejects values that JSON cannot represent, or warns of them once for each URI. It also warns of ignored options. */
-class Losses {
+class Warnings {
   #logger;
   /** @type {Set<string>} */
   #warned = new Set();
@@ -105,4 +105,4 @@ class Throttle {
   }
 }
 
-module.exports = { Losses, Throttle };
+module.exports = { Warnings, Throttle };

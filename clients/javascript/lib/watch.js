@@ -31,7 +31,7 @@ class Watch {
   /** When the page last ran, by the wall clock. Other clocks can stop while the computer sleeps. */
   #awake = Date.now();
   /** The timeout for the probe after a sleep. It is a separate timer, because a hidden tab delays intervals more. @type {any} */
-  #doubt;
+  #probeTimer;
 
   /**
    * @param {Socket} socket
@@ -48,35 +48,35 @@ class Watch {
 
   stop() {
     clearInterval(this.#checks);
-    clearTimeout(this.#doubt);
+    clearTimeout(this.#probeTimer);
   }
 
-  inDoubt() {
+  isSuspect() {
     if (this.#socket.ping) return false;
     const slept = Date.now() - this.#awake > this.#timeout;
     this.#awake = Date.now();
-    if (slept) this.#beginDoubt();
-    return this.#doubt !== undefined;
+    if (slept) this.#probeAfterSleep();
+    return this.#probeTimer !== undefined;
   }
 
-  #beginDoubt() {
+  #probeAfterSleep() {
     const activity = this.#socket.activity;
-    clearTimeout(this.#doubt);
-    const doubt = setTimeout(() => {
+    clearTimeout(this.#probeTimer);
+    const probeTimer = setTimeout(() => {
       if (this.#socket.activity === activity) this.#watched.onSilence();
     }, Math.min(this.#timeout, MAX_DELAY));
-    this.#doubt = doubt;
+    this.#probeTimer = probeTimer;
     const confirm = () => {
-      if (this.#doubt !== doubt) return; // the page has slept again
-      clearTimeout(doubt);
-      this.#doubt = undefined;
+      if (this.#probeTimer !== probeTimer) return; // the page has slept again
+      clearTimeout(probeTimer);
+      this.#probeTimer = undefined;
       this.#watched.onConfirmed();
     };
     this.#watched.probe().then(confirm, confirm);
   }
 
   #check() {
-    this.inDoubt();
+    this.isSuspect();
     const activity = this.#socket.activity;
     const reading = this.#watched.isReading();
     this.#quiet = reading && activity === this.#activity ? this.#quiet + 1 : 1;

@@ -2,7 +2,7 @@
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const { setImmediate: nextTurn } = require('node:timers/promises');
-const { Tenure } = require('../lib/jobs');
+const { HeldLease } = require('../lib/jobs');
 
 const DAY = 86_400_000;
 
@@ -15,14 +15,14 @@ function setUp(t) {
     return timer;
   });
   t.mock.method(globalThis, 'clearTimeout', (timer) => timers.delete(timer));
-  return { tenure: new Tenure({ term: 1, until: Infinity }), timers };
+  return { heldLease: new HeldLease({ term: 1, until: Infinity }), timers };
 }
 
 for (const milliseconds of [2 ** 31 - 1, 2 ** 31, 30 * DAY, 365 * DAY]) {
   test(`a sleep of ${milliseconds} ms wakes on time`, async (t) => {
-    const { tenure, timers } = setUp(t);
+    const { heldLease, timers } = setUp(t);
     let now = 0;
-    const woken = tenure.lease.sleep(milliseconds).then(() => now);
+    const woken = heldLease.lease.sleep(milliseconds).then(() => now);
     for (const timer of timers) {
       assert.ok(timer.delay < 2 ** 31, 'Node.js would fire this timer at once');
       now += timer.delay;
@@ -35,13 +35,13 @@ for (const milliseconds of [2 ** 31 - 1, 2 ** 31, 30 * DAY, 365 * DAY]) {
 }
 
 test('a long sleep that ends early leaves no timer', async (t) => {
-  const { tenure, timers } = setUp(t);
-  const sleeping = Promise.all([tenure.lease.sleep(60 * DAY), tenure.lease.sleep()]);
+  const { heldLease, timers } = setUp(t);
+  const sleeping = Promise.all([heldLease.lease.sleep(60 * DAY), heldLease.lease.sleep()]);
   const [first] = timers;
   timers.delete(first);
   first.fire();
   assert.equal(timers.size, 1);
-  tenure.finish.set();
+  heldLease.finish.set();
   await sleeping;
   assert.equal(timers.size, 0);
 });

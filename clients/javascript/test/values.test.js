@@ -8,7 +8,7 @@ const { z } = require('zod');
 const { ApplicationError, Result } = require('..');
 const browser = require('../lib/browser/values');
 const { payload } = require('../lib/json');
-const { Losses } = require('../lib/warnings');
+const { Warnings } = require('../lib/warnings');
 const { CALL, ERROR, INVOCATION, PUBLISH, YIELD, setUp } = require('./router');
 
 test('arguments are encoded on entry', async (t) => {
@@ -33,7 +33,7 @@ const DIMINISHED = [
 ];
 
 function encode(args, kwargs, warnings = []) {
-  return payload(args, kwargs, new Losses({ warn: (line) => warnings.push(line) }).inValues('com.p'));
+  return payload(args, kwargs, new Warnings({ warn: (line) => warnings.push(line) }).inValues('com.p'));
 }
 
 test('a value that loses content is sent as JSON.stringify writes it, with one warning', () => {

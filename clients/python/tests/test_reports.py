@@ -13,7 +13,7 @@ from .router import ERROR, INVOCATION, REGISTER, SUBSCRIBE, SUBSCRIBED, RouterTe
 DENIED = "wamp.error.not_authorized"
 TIMER = """
 import concurrent.futures, sys, threading, wamp_service
-wamp_service._main._EXIT_PATIENCE = 0
+wamp_service._main._EXIT_WARNING_DELAY = 0
 pool = concurrent.futures.ThreadPoolExecutor()
 def refresh(): sys.stdin.read()
 async def main():
@@ -57,7 +57,7 @@ class ReportsTest(RouterTest):
         self.service.procedure("com.p")(lambda: release.wait(60))
         peer = await self.join()
         await peer.accept_registration()
-        with mock.patch("wamp_service._places._LONG_WAIT", 0.02):
+        with mock.patch("wamp_service._permits._LONG_WAIT", 0.02):
             for request in range(1, 20):
                 peer.send(INVOCATION, request, 1, {})
             await self.until(lambda: "threads=2" in str(self.log))

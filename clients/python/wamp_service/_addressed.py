@@ -15,7 +15,7 @@ from ._tasks import cancel
 
 # Routers drop a transaction hash of more than 256 bytes, and call_all appends a dot and a session id of up to 16
 # digits.
-_MAX_HASH_OF_ALL = 256 - 17
+_MAX_CALL_ALL_HASH = 256 - 17
 
 
 @dataclass(frozen=True)
@@ -32,11 +32,11 @@ class Outcome:
     """The error that Service.call would raise for this worker, or None."""
 
 
-def check_hash_of_all(transaction_hash: str | None) -> None:
+def check_call_all_hash(transaction_hash: str | None) -> None:
     """Raises ValueError if the hash is too long for call_all to append a worker's session id."""
     size = len((transaction_hash or "").encode(errors="surrogatepass"))
-    if size > _MAX_HASH_OF_ALL:
-        limit = f"call_all takes at most {_MAX_HASH_OF_ALL}, because it appends each worker's session"
+    if size > _MAX_CALL_ALL_HASH:
+        limit = f"call_all takes at most {_MAX_CALL_ALL_HASH}, because it appends each worker's session"
         raise ValueError(f"transaction_hash has {size} bytes: {limit}")
 
 
@@ -52,7 +52,7 @@ async def call_all(call: Call, connection: Connection, convert: Callable[[Any], 
 
     async def call_worker(instance: str, session: int) -> Outcome:
         try:
-            return Outcome(instance, session, convert(await call.part_for(session).perform(connection, _never_local)))
+            return Outcome(instance, session, convert(await call.copy_for(session).perform(connection, _never_local)))
         except CallError as error:
             return Outcome(instance, session, error=error)
 

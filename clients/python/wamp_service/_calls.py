@@ -27,7 +27,7 @@ from ._errors import (
 from ._json import Message
 from ._local import LocalSession
 from ._options import CallOptions, take_options
-from ._places import waiting_for
+from ._permits import waiting_for
 from ._session import REFUSALS, Receiver, Request, Session
 from ._uris import check_uri
 
@@ -94,7 +94,7 @@ class Call:
             options: dict[str, Any] = {"transaction_hash": self._transaction_hash, **self._options, **trace}
             if self.on_progress:
                 options["receive_progress"] = True
-            return await self._repeat(connection, local, options)
+            return await self._retry(connection, local, options)
 
     @property
     def timeout(self) -> float | None:
@@ -110,7 +110,7 @@ class Call:
         self._options = {**self._options, CALLEE: session}
         self._addressed = True
 
-    def part_for(self, session: int) -> "Call":
+    def copy_for(self, session: int) -> "Call":
         """Returns a copy of a call that was never sent, for one callee and with a transaction hash of its own."""
         part = copy.copy(self)
         part.address(session)
@@ -129,7 +129,7 @@ class Call:
             session, request = self._open
             session.set_behind(request, behind)
 
-    async def _repeat(
+    async def _retry(
         self, connection: Connection, local: Callable[[str], LocalSession | None], options: dict[str, Any]
     ) -> Any:
         """Makes attempts until one succeeds or no retry is allowed, and returns the result.
@@ -138,13 +138,13 @@ class Call:
         failure, and time spent in a session that returns the call unexecuted extends that limit.
         """
         self.begin()
-        repeat_until = self._deadline
-        ticket = next(connection.tickets)
+        retry_until = self._deadline
+        sequence = next(connection.sequence_numbers)
         failure = None
         while True:
-            patience = repeat_until - time.monotonic() if repeat_until else DEFAULT_TIMEOUT
-            at_once = local(self.uri) or (None if self._ending else connection.at_once())
-            session = at_once or await connection.wait(patience, ticket, self._ending)
+            max_wait = retry_until - time.monotonic() if retry_until else DEFAULT_TIMEOUT
+            usable_now = local(self.uri) or (None if self._ending else connection.usable_now())
+            session = usable_now or await connection.wait(max_wait, sequence, self._ending)
             if not session:
                 raise failure or connection.not_connected()
             if isinstance(session, Session) and session.hold.delays(self.uri, self._ending is not None):
@@ -153,19 +153,19 @@ class Call:
             try:
                 return await self._attempt(session, options)
             except CallError as error:
-                repeat = self._may_repeat(error, session.abilities)
+                retry = self._may_retry(error, session.abilities)
                 if failure and not failure.not_executed:  # an earlier attempt may have been executed
                     error.not_executed = False
                 failure = error
-                if repeat and not repeat_until and self._ending and self._ending.moving:
+                if retry and not retry_until and self._ending and self._ending.moving:
                     continue
-                if repeat_until and self._ending and self._deadline is None:
-                    repeat_until += time.monotonic() - sent
-                repeat_until = repeat_until or time.monotonic() + DEFAULT_TIMEOUT
-                if not repeat or time.monotonic() + _MIN_ATTEMPT >= repeat_until:
+                if retry_until and self._ending and self._deadline is None:
+                    retry_until += time.monotonic() - sent
+                retry_until = retry_until or time.monotonic() + DEFAULT_TIMEOUT
+                if not retry or time.monotonic() + _MIN_ATTEMPT >= retry_until:
                     raise
             if not self._ending:
-                await asyncio.sleep(min(self._next_pause(), repeat_until - time.monotonic() - _MIN_ATTEMPT))
+                await asyncio.sleep(min(self._next_pause(), retry_until - time.monotonic() - _MIN_ATTEMPT))
 
     def _next_pause(self) -> float:
         """Returns the seconds between a failed attempt and the next one."""
@@ -173,7 +173,7 @@ class Call:
         self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
         return pause
 
-    def _may_repeat(self, error: CallError, abilities: Mapping[str, Any]) -> bool:
+    def _may_retry(self, error: CallError, abilities: Mapping[str, Any]) -> bool:
         if self._progressed or error.error in (PAYLOAD_SIZE_EXCEEDED, TIMEOUT):
             return False
         if self._addressed and error.error in _FINAL_IF_ADDRESSED:
@@ -190,8 +190,8 @@ class Call:
             text = "the router cannot call a certain worker: that needs wamp-router 0.10.0"
             raise CallError(FEATURE_NOT_SUPPORTED, [text], not_executed=True)
         if self._deadline is not None:
-            options["timeout"], patience = self._timeouts(self._deadline - time.monotonic(), session.abilities)
-            self._timer = asyncio.get_running_loop().call_later(patience, self._time_out)
+            options["timeout"], max_wait = self._timeouts(self._deadline - time.monotonic(), session.abilities)
+            self._timer = asyncio.get_running_loop().call_later(max_wait, self._time_out)
         try:
             request = session.request(_json.CALL, _json.fields(options, self.uri) + self._payload, self._on_answer)
             self._open = (session, request)

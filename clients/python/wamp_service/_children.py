@@ -27,7 +27,7 @@ from multiprocessing.process import BaseProcess
 from typing import Any
 
 # The seconds for which terminate waits before it kills a child.
-_PATIENCE = 0.1
+_KILL_DELAY = 0.1
 # The maximum number of waits of _KILL_DELAY for a child in which SIGTERM is still pending.
 _MAX_WAITS = 10
 # The indexes into _Shield.flags, which parent and child share.
@@ -112,7 +112,7 @@ class _ShieldedPopen(popen_fork.Popen):
     def _is_stuck(self) -> bool:
         """Waits for a terminated child, and reports whether it survives only because its SIGTERM handler cannot run."""
         for _ in range(_MAX_WAITS):
-            ended = connection.wait([self.sentinel], _PATIENCE)  # unlike wait, this leaves the child for join to reap
+            ended = connection.wait([self.sentinel], _KILL_DELAY)  # unlike wait, this leaves the child for join to reap
             if ended or not self._must_end():
                 return False
             sets = _sets_with_sigterm(self.pid)

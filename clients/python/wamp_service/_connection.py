@@ -50,8 +50,8 @@ class Connection:
         self._serve = serve
         self._on_down = on_down
         # Without spread, addresses are in order of preference. A long timeout keeps a slow address from being skipped.
-        hurry = settings.spread or len(settings.addresses) == 1
-        self._first_timeout = settings.redial_after if hurry else max(settings.redial_after, _MAX_CONNECT_TIMEOUT)
+        any_order = settings.spread or len(settings.addresses) == 1
+        self._first_timeout = settings.redial_after if any_order else max(settings.redial_after, _MAX_CONNECT_TIMEOUT)
         self._connect_timeout = self._first_timeout
         self._backoff = _FIRST_BACKOFF
         self._lost: str | None = None  # the address of the last session that was stable or has moved
@@ -61,7 +61,7 @@ class Connection:
         self._watched: dict[Session, asyncio.Task[None]] = {}  # maps each open session to its _watch task
         # Maps the sequence number of each waiting request to the future that wakes it.
         self._waiting: dict[int, asyncio.Future[None]] = {}
-        self.tickets = itertools.count(1)  # orders requests; a retry keeps its number
+        self.sequence_numbers = itertools.count(1)  # orders requests; a retry keeps its number
         self._finishing = False
         self._leaving = False
         self._logged: dict[str, str] = {}  # the last failure of each address since the last session
@@ -91,31 +91,31 @@ class Connection:
         addresses = self._settings.addresses
         return addresses[0] if len(addresses) == 1 else None
 
-    def at_once(self) -> Session | None:
+    def usable_now(self) -> Session | None:
         """Returns the session for a new request, or None if the request has to wait."""
         return None if self._waiting else self._usable()
 
-    async def wait(self, timeout: float, ticket: int | None = None, ending: Session | None = None) -> Session | None:
+    async def wait(self, timeout: float, sequence: int | None = None, ending: Session | None = None) -> Session | None:
         """Returns the session for a request, or None if there is none within the timeout.
 
         Waiting requests resume in the order of their sequence numbers. ending is a session that has returned the
         request unexecuted, and is not used again.
         """
-        session = self.at_once()
+        session = self.usable_now()
         if session and session is not ending:
             return session
         deadline = time.monotonic() + timeout
-        ticket = ticket or next(self.tickets)
+        sequence = sequence or next(self.sequence_numbers)
         try:
             while True:
                 if self._finishing:
                     deadline = min(deadline, time.monotonic() + _FINISHING_TIMEOUT)
-                await self._sleep(ticket, deadline, ending)
+                await self._sleep(sequence, deadline, ending)
                 session = self._usable(ending)
                 if session or time.monotonic() >= deadline:
                     return session
         finally:
-            del self._waiting[ticket]
+            del self._waiting[sequence]
 
     def shorten_waits(self) -> None:
         """Limits each wait for a session, so that a service without a router stops soon."""
@@ -134,7 +134,7 @@ class Connection:
             while True:
                 session = self._open_successor() or await self._connect(None)
                 joined = time.monotonic()
-                await self._keep(session)
+                await self._run_session(session)
                 if self._leaving:
                     return
                 if self._open_successor():
@@ -169,11 +169,11 @@ class Connection:
     def _refusal(self) -> str | None:
         return next(iter(self._refusals.values()), None)
 
-    async def _sleep(self, ticket: int, deadline: float, ending: Session | None) -> None:
+    async def _sleep(self, sequence: int, deadline: float, ending: Session | None) -> None:
         """Returns after _wake or at the deadline, and not before the requests that were woken earlier."""
         loop = asyncio.get_running_loop()
         woken = loop.create_future()
-        self._waiting[ticket] = woken
+        self._waiting[sequence] = woken
         timer = loop.call_later(deadline - time.monotonic(), _resolve, woken)
         try:
             await (asyncio.sleep(0) if self._usable(ending) else woken)
@@ -181,8 +181,8 @@ class Connection:
             timer.cancel()
 
     def _wake(self) -> None:
-        for ticket in sorted(self._waiting):
-            _resolve(self._waiting[ticket])
+        for sequence in sorted(self._waiting):
+            _resolve(self._waiting[sequence])
 
     def _begin_round(self, lost: str) -> None:
         self._connect_timeout = self._first_timeout
@@ -264,7 +264,7 @@ class Connection:
             raise ConnectionError(protocol.wasNotCleanReason or "the WebSocket handshake failed")
         return protocol
 
-    async def _keep(self, session: Session) -> None:
+    async def _run_session(self, session: Session) -> None:
         """Makes a session current, and returns when it has ended or moved."""
         if self._leaving:
             return

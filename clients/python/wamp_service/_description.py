@@ -11,7 +11,7 @@ from autobahn.wamp.types import CallResult
 
 from ._procedures import ProcedureDeclaration
 from ._results import awaited, is_generator, is_stream
-from ._types import Parameter, Parameters, blaming, require_pydantic
+from ._types import Parameter, Parameters, require_pydantic, wrap_annotation_errors
 
 Schema = dict[str, Any]
 _Kind = inspect.Parameter
@@ -31,7 +31,7 @@ def describe(realm: str, procedures: Iterable[ProcedureDeclaration], title: str,
         if is_stream(result):
             continue
         own = [((procedure.uri, name), "validation", p.adapter) for name, p in parameters.all.items() if p.adapter]
-        with blaming(procedure.uri):
+        with wrap_annotation_errors(procedure.uri):
             if result is not inspect.Parameter.empty and result is not CallResult:
                 own.append(((procedure.uri, "return"), "serialization", pydantic.TypeAdapter(result)))
             pydantic.TypeAdapter.json_schemas(own)  # a trial run, so that an error names its procedure

@@ -66,7 +66,7 @@ class SubscriptionDeclaration:
     # without resume.
     position: str | None
     retained: bool
-    alone: bool  # true if it began at a saved position, so that no other handler can share the topic
+    exclusive: bool  # true if it began at a saved position, so that no other handler can share the topic
     on_refused: Callable[[CallError], Any] | None = None
     ended: bool = False  # set by unsubscribe, from any thread
 

@@ -29,7 +29,7 @@ class Hold:
 
     def __init__(self) -> None:
         self._until = -math.inf  # the monotonic time at which calls stop waiting
-        self._turns: deque[asyncio.Future[None]] = deque()  # one future for each unreleased call, oldest first
+        self._waiters: deque[asyncio.Future[None]] = deque()  # one future for each unreleased call, oldest first
         self._uris: Counter[str] = Counter()  # maps each URI to the number of its calls inside wait
         self._prefixes: set[str] = set()  # the URI prefixes of the pattern registrations that the retried calls matched
 
@@ -39,7 +39,7 @@ class Hold:
     def end(self) -> None:
         """Releases all calls."""
         self._until = -math.inf
-        while self._turns:
+        while self._waiters:
             self._release_oldest()
 
     def exempt_context(self) -> None:
@@ -62,16 +62,16 @@ class Hold:
         if isinstance(prefix, str):
             self._prefixes.add(prefix)
         now = time.monotonic()
-        patience = min(self._until - now, ((deadline or math.inf) - now) * _MAX_SHARE)
+        max_wait = min(self._until - now, ((deadline or math.inf) - now) * _MAX_SHARE)
         if prefix is None and "" in self._prefixes and uri not in self._uris:
-            patience = 0
+            max_wait = 0
         loop = asyncio.get_running_loop()
-        turn = loop.create_future()
-        self._turns.append(turn)
+        waiter = loop.create_future()
+        self._waiters.append(waiter)
         self._uris[uri] += 1
-        timer = loop.call_later(max(0, patience), self._release, turn)
+        timer = loop.call_later(max(0, max_wait), self._release, waiter)
         try:
-            await turn
+            await waiter
         finally:
             timer.cancel()
             self._uris[uri] -= 1
@@ -83,6 +83,6 @@ class Hold:
             self._release_oldest()
 
     def _release_oldest(self) -> None:
-        turn = self._turns.popleft()
-        if not turn.done():  # the future of a canceled call is already done
-            turn.set_result(None)
+        waiter = self._waiters.popleft()
+        if not waiter.done():  # the future of a canceled call is already done
+            waiter.set_result(None)

@@ -23,13 +23,13 @@ from ._tasks import cancel, log, on_loop, running_loop, wait_any
 from ._threads import Threads, Worker
 
 # The share of the lease's duration that a job may use. The rest is left for it to stop.
-_USABLE = 0.9
+_USABLE_SHARE = 0.9
 _RESTART_PAUSE = 1.0  # seconds before restarting a job that has returned by itself
 _FIRST_BACKOFF = 0.5
 _MAX_BACKOFF = 30.0
 # The maximum backoff after a run longer than _MAX_BACKOFF. It gives routers time to move a pool's job to another
 # worker.
-_MOVING_BACKOFF = 2.0
+_LONG_RUN_BACKOFF = 2.0
 _STABLE_RUN = 300.0  # a run of more seconds than this resets the backoff
 _REFUSED_PAUSE = 0.5  # seconds to wait after a failed lease request
 _RECALLED_PAUSE = 0.05  # seconds to wait after a lease that had to be released as soon as it was granted
@@ -63,7 +63,7 @@ class Lease:
         if running_loop():
             return on_loop(self._loop, self._sleep(seconds))
         self._finishing_in_threads.wait(None if seconds is None else min(seconds, threading.TIMEOUT_MAX))
-        return _Slept()
+        return _CompletedSleep()
 
     async def _sleep(self, seconds: float | None) -> None:
         await wait_any(self._finishing, timeout=seconds)
@@ -78,7 +78,7 @@ class Lease:
         self._finish()
 
 
-class _Slept(Coroutine[Any, Any, None]):
+class _CompletedSleep(Coroutine[Any, Any, None]):
     """A coroutine that returns at once and need not be awaited, so that from_thread(lease.sleep(1)) works too."""
 
     def send(self, _: Any) -> Any:
@@ -128,7 +128,7 @@ class Jobs:
         self._stopping = stopping
         self._threads = Threads(len(jobs), "wamp-job")  # a separate pool, so that busy handlers do not delay a job
         self._session: Session | None = None
-        self._offered = asyncio.Event()
+        self._session_changed = asyncio.Event()
         self._leaseless: dict[Procedure, CallError] = {}  # maps each procedure that has no lease to the router's error
         # True if a job has failed since the last lease request. The next request reports that for the service's status.
         self._failed = False
@@ -136,27 +136,27 @@ class Jobs:
         self._progress = Progress()
         self._awaited: Procedure | None = None  # the unregistered procedure for which the jobs wait
 
-    def offer(self, session: Session | None) -> None:
+    def set_session(self, session: Session | None) -> None:
         """Sets the session for lease requests, once the router has answered its registrations. None clears it."""
         if session is not self._session:
             self._leaseless.clear()
         self._session = session
-        self._offered.set()
+        self._session_changed.set()
 
     async def run(self) -> None:
         """Returns when the service is stopping, the jobs have returned and the lease is released."""
         while not self._stopping.is_set():
             session = self._session
             pause = min(job.due for job in self._jobs) - time.monotonic()
-            anchor = self._anchor(session) if session and not session.retired.is_set() else None
+            procedure = self._lease_procedure(session) if session and not session.retired.is_set() else None
             self._note_awaited(session)
-            if not session or not anchor:
-                self._offered.clear()
-                await wait_any(self._offered, self._stopping)
+            if not session or not procedure:
+                self._session_changed.clear()
+                await wait_any(self._session_changed, self._stopping)
             elif pause > 0:
                 await wait_any(self._stopping, timeout=pause)
             else:
-                await self._turn(session, anchor)
+                await self._acquire_and_run(session, procedure)
         self._threads.close()
 
     def _candidates(self, session: Session) -> list[Procedure]:
@@ -167,7 +167,7 @@ class Jobs:
         procedures = [self._chosen, *self._procedures] if self._chosen else self._procedures
         return [p for p in procedures if p not in self._leaseless and not p.can_have_no_lease(session)]
 
-    def _anchor(self, session: Session) -> Procedure | None:
+    def _lease_procedure(self, session: Session) -> Procedure | None:
         """Returns the procedure that names the service in requests for the lease, or None while it is unregistered."""
         candidates = self._candidates(session)
         return candidates[0] if candidates and candidates[0].is_open(session) else None
@@ -182,31 +182,31 @@ class Jobs:
             log.warning("no job runs until %s is registered", awaited.uri)
         self._awaited = awaited
 
-    async def _turn(self, session: Session, anchor: Procedure) -> None:
+    async def _acquire_and_run(self, session: Session, procedure: Procedure) -> None:
         """Asks for the lease once, and runs the jobs if it is granted."""
         answered = asyncio.Event()
-        asking = asyncio.create_task(self._request(session, anchor))
+        asking = asyncio.create_task(self._request(session, procedure))
         asking.add_done_callback(lambda _: answered.set())
         await wait_any(answered, self._stopping, session.retired)
         if not asking.done():
             await cancel(asking)
-            await self._release(session, anchor)  # the router may already have granted the lease
+            await self._release(session, procedure)  # the router may already have granted the lease
             return
         grant = asking.result()
         if not grant:
-            if not self._has_next(session, anchor):
+            if not self._has_next(session, procedure):
                 await wait_any(self._stopping, session.retired, timeout=_REFUSED_PAUSE)
         elif grant.held:
             usable = not grant.recalled and time.monotonic() < grant.until
             if usable:
-                await self._hold(session, anchor, Lease(grant.term, grant.until))
-            await self._release(session, anchor)
+                await self._run_under_lease(session, procedure, Lease(grant.term, grant.until))
+            await self._release(session, procedure)
             if not usable:
                 await wait_any(self._stopping, timeout=_RECALLED_PAUSE)
 
-    def _has_next(self, session: Session, anchor: Procedure) -> bool:
+    def _has_next(self, session: Session, procedure: Procedure) -> bool:
         """Reports whether the router has just said that a procedure has no lease, and another one may have one."""
-        if anchor not in self._leaseless:
+        if procedure not in self._leaseless:
             return False
         candidates = self._candidates(session)
         if candidates and candidates[0].is_open(session):
@@ -215,10 +215,10 @@ class Jobs:
         self._leaseless.clear()  # a WampService may be declared later
         return False
 
-    async def _hold(self, session: Session, anchor: Procedure, lease: Lease) -> None:
+    async def _run_under_lease(self, session: Session, procedure: Procedure, lease: Lease) -> None:
         log.info("lease acquired in term %d", lease.term)
         lease._progress = self._progress
-        renewing = asyncio.create_task(self._renew(session, anchor, lease))
+        renewing = asyncio.create_task(self._renew(session, procedure, lease))
         changed = asyncio.Event()
         running: dict[int, asyncio.Task[None]] = {}
         try:
@@ -260,7 +260,7 @@ class Jobs:
             if ran > _STABLE_RUN:
                 job.backoff = _FIRST_BACKOFF
             elif ran > _MAX_BACKOFF:
-                job.backoff = min(job.backoff, _MOVING_BACKOFF)
+                job.backoff = min(job.backoff, _LONG_RUN_BACKOFF)
             self._failed = True
             log.exception("job %s failed; next attempt in %g s", job.name, job.backoff)
             job.due = time.monotonic() + job.backoff
@@ -270,13 +270,13 @@ class Jobs:
             if not lease.finishing:
                 job.due = time.monotonic() + _RESTART_PAUSE
 
-    async def _renew(self, session: Session, anchor: Procedure, lease: Lease) -> None:
+    async def _renew(self, session: Session, procedure: Procedure, lease: Lease) -> None:
         """Renews the lease until it is lost."""
         try:
             while not lease.lost:
                 expiry = asyncio.get_running_loop().call_later(lease._until - time.monotonic(), lease._lose)
                 try:
-                    grant = await self._request(session, anchor)
+                    grant = await self._request(session, procedure)
                 finally:
                     expiry.cancel()
                 if not grant or not grant.held or grant.term != lease.term or lease.lost:
@@ -287,43 +287,45 @@ class Jobs:
         finally:
             lease._lose()
 
-    async def _request(self, session: Session, anchor: Procedure) -> _Grant | None:
+    async def _request(self, session: Session, procedure: Procedure) -> _Grant | None:
         """Takes or renews the lease. The router answers at a change, or after a fifth of the lease's duration."""
         session.has_job = True
         sent = time.monotonic()
         try:
-            result = await self._call(session, anchor, "wamp.service.lease", wait=True)
+            result = await self._call(session, procedure, "wamp.service.lease", wait=True)
         except SessionLostError:
             return None
         except CallError as error:
             if error.error == INVALID_ARGUMENT:
-                self._leaseless[anchor] = error
+                self._leaseless[procedure] = error
                 self._chosen = None
             elif not session.router_stops.is_set():  # a refusal is expected during a move, which unregisters
                 self._log_refusal(error)
             return None
         self._refusal = ""
-        self._chosen = anchor
+        self._chosen = procedure
         self._leaseless.clear()
         answer = result[3][0]
-        return _Grant(answer["held"], answer["term"], answer["release"], sent + _USABLE * answer["duration"] / 1000)
+        return _Grant(
+            answer["held"], answer["term"], answer["release"], sent + _USABLE_SHARE * answer["duration"] / 1000
+        )
 
     def _log_refusal(self, error: CallError) -> None:
         if error.error != self._refusal:
             log.warning("no lease: %s", error)
         self._refusal = error.error
 
-    async def _release(self, session: Session, anchor: Procedure) -> None:
+    async def _release(self, session: Session, procedure: Procedure) -> None:
         if session.retired.is_set():
             return
         with contextlib.suppress(CallError):  # a lease that is not released expires
-            await self._call(session, anchor, "wamp.service.release")
+            await self._call(session, procedure, "wamp.service.release")
 
-    def _call(self, session: Session, anchor: Procedure, uri: str, **kwargs: Any) -> Any:
-        kwargs["match"] = anchor.match
+    def _call(self, session: Session, procedure: Procedure, uri: str, **kwargs: Any) -> Any:
+        kwargs["match"] = procedure.match
         if reading := self._progress.report():
             kwargs["reading"] = reading
         if self._failed:
             kwargs["failed"] = True
             self._failed = False
-        return session.request(_json.CALL, _json.fields({}, uri, [anchor.uri], kwargs)).answer
+        return session.request(_json.CALL, _json.fields({}, uri, [procedure.uri], kwargs)).answer

@@ -105,7 +105,7 @@ class Lifecycle:
         key = (declaration.uri, declaration.match)
         with self._starting:
             others = self.declared.subscriptions.get(key, [])
-            if others and (declaration.alone or others[0].alone):
+            if others and (declaration.exclusive or others[0].exclusive):
                 raise ValueError(f"{declaration.uri} already has a handler, and a saved position cannot be shared")
             if self.run.active:
                 self.run.subscribe(declaration)
@@ -131,10 +131,10 @@ class Lifecycle:
             return
         with _forking:
             if self._process != os.getpid():
-                self._leave_parent()
+                self._reset_after_fork()
                 self._process = os.getpid()
 
-    def _leave_parent(self) -> None:
+    def _reset_after_fork(self) -> None:
         parent = self.run
         if parent.task:
             _inherited.append(parent)

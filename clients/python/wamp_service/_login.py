@@ -26,7 +26,7 @@ _WITH_SECRET = {
 }
 # Matches a JWT or a key after a UTF-8 byte order mark, which is then dropped. Other secrets keep the mark, because
 # routers may read the same file.
-_MARKED = {
+_WITH_BOM = {
     "ticket": re.compile(rb"\xef\xbb\xbf\s*(eyJ[\w-]*\.[\w-]+\.[\w-]+)\s*"),
     "cryptosign": re.compile(rb"\xef\xbb\xbf\s*(\w+)\s*"),
 }
@@ -64,7 +64,7 @@ class Login:
         file = Path(self.secret_file)
         if self.method == "ticket" and self.authid:  # a principal's secret may look like a JWT
             return _read_secret(file)
-        marked = _MARKED[self.method].fullmatch(file.read_bytes()) if self.method in _MARKED else None
+        marked = _WITH_BOM[self.method].fullmatch(file.read_bytes()) if self.method in _WITH_BOM else None
         return marked[1].decode() if marked else _read_secret(file)
 
     async def token_for_renewal(self) -> str | None:

@@ -89,17 +89,17 @@ class Router:
         self._calls: dict[int, tuple[Session, int, Session]] = {}
         self._history: list[_Stored] = []  # the stored events; a position is an index into this list
         # The position at which a subscription without one starts; None means the end of the history.
-        self._beginning: int | None = None
+        self._start_position: int | None = None
 
     def connect(self, settings: Settings, serve: Serve, on_down: OnDown) -> Connection:
         return _Connection(self, settings, serve, on_down)
 
-    def set_beginning(self, fixed: bool) -> None:
+    def pin_start_position(self, fixed: bool) -> None:
         """Pins the default start of new subscriptions to the current position, or unpins it if fixed is false.
 
         A job that subscribes slightly later then misses no event.
         """
-        self._beginning = len(self._history) if fixed else None
+        self._start_position = len(self._history) if fixed else None
 
     def register(self, session: Session, key: _Key, instance: str) -> int:
         """Registers a callee and returns the registration id.
@@ -234,9 +234,11 @@ class Router:
                 self._send_event(session, subscription, each, {"retained": True})
         if position is None or not is_new:
             return
-        start = int(position) if position else len(self._history) if self._beginning is None else self._beginning
+        start = (
+            int(position) if position else len(self._history) if self._start_position is None else self._start_position
+        )
         if start > len(self._history):  # the position is from an earlier test
-            start = len(self._history) if self._beginning is None else self._beginning
+            start = len(self._history) if self._start_position is None else self._start_position
             self._send(session, _json.EVENT, subscription, 0, {"_notice": "gap", "_position": str(start)})
         else:
             self._send(session, _json.EVENT, subscription, 0, {"_notice": "start", "_position": str(start)})

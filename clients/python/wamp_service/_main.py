@@ -22,9 +22,9 @@ Lifespan = Callable[[], AbstractAsyncContextManager[Any]]
 Stopping = Callable[[], list[asyncio.Event]]
 
 # Threads that still run this long after the end of the main thread are logged.
-_EXIT_PATIENCE = 2.0
+_EXIT_WARNING_DELAY = 2.0
 # The seconds to wait for a signal after a KeyboardInterrupt. If none arrives, the program has raised the error itself.
-_SIGNAL_PATIENCE = 0.1
+_SIGNAL_TIMEOUT = 0.1
 # How many seconds sys.exit waits for handlers and jobs. A program may exit because one of them hangs.
 _EXIT_WAIT = 5.0
 
@@ -82,7 +82,7 @@ class _Signals:
             return False
         if not self._interrupt and self._loop:
             self._interrupt = interrupt
-            self._loop.call_later(_SIGNAL_PATIENCE, self.raise_own_interrupt)
+            self._loop.call_later(_SIGNAL_TIMEOUT, self.raise_own_interrupt)
         return True
 
     def raise_own_interrupt(self) -> None:
@@ -130,7 +130,7 @@ def refuse_import_by_child() -> None:
 
 def _log_lasting_threads() -> None:
     threading.main_thread().join()  # the program may go on after run, and executors end their threads only then
-    time.sleep(_EXIT_PATIENCE)
+    time.sleep(_EXIT_WARNING_DELAY)
     names = ", ".join(map(_name_of, lasting_threads()))
     if names:
         log.warning("these threads keep the stopped process alive: %s; end them, or set daemon=True", names)

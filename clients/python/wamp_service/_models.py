@@ -184,7 +184,7 @@ def _base64_serializer(kind: type[Any]) -> Any:
         return SchemaSerializer(_with_base64(schema, set()), {"ser_json_bytes": "base64"})
 
 
-class _Twin(type):
+class _ClassProxy(type):
     """Replaces a class in a schema, so that pydantic does not reuse the class's serializer.
 
     An instance of a subclass that has its own proxy matches only that proxy, which matters in a union.
@@ -214,7 +214,7 @@ def _with_base64(schema: Any, replaced: set[type] | None) -> Any:
         copy["config"] = {**copy.get("config", {}), "ser_json_bytes": "base64"}
     if kind in ("model", "dataclass") and replaced is not None:
         replaced.add(schema["cls"])
-        copy["cls"] = _Twin(schema["cls"].__name__, (), {"original": schema["cls"], "originals": replaced})
+        copy["cls"] = _ClassProxy(schema["cls"].__name__, (), {"original": schema["cls"], "originals": replaced})
     if copy.get("serialization", schema).get("type") == "any":
         copy["serialization"] = {"type": "function-plain", "function": _with_models_dumped}
     return copy

@@ -91,7 +91,7 @@ def _copy_custom(given: Mapping[str, str]) -> dict[str, str]:
 _CALL_FIELDS = {"rkey": "routing_key", "routing_key": "routing_key", "disclose_me": "disclose_me"}
 # The types that are never sent as arguments. The package's PublishOptions is omitted, because a program may pass it to
 # a procedure that publishes.
-_NEVER_DATA = (CallOptions, types.CallOptions, types.PublishOptions)
+_OPTION_TYPES = (CallOptions, types.CallOptions, types.PublishOptions)
 
 
 def take_options(
@@ -100,7 +100,7 @@ def take_options(
     """Returns the arguments without the options, and the options under their names in WAMP."""
     if kwargs:
         _warn_of_keywords(kind, uri, kwargs)
-    found = [value for value in (*args, *kwargs.values()) if isinstance(value, (kind, _NEVER_DATA))]
+    found = [value for value in (*args, *kwargs.values()) if isinstance(value, (kind, _OPTION_TYPES))]
     if not found:
         return args, kwargs, {}
     for value in found:

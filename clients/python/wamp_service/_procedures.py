@@ -228,7 +228,7 @@ class Procedure:
             result = _in_thread(worker, result)
         if inspect.isasyncgen(result):
             execution.streaming = True
-            worker.release_place()  # a slow reader must not keep other handlers waiting
+            worker.release_permit()  # a slow reader must not keep other handlers waiting
             return await _stream(session, msg[1], execution.invocation, result)
         if self._convert_result:
             result = self._convert_result(result)

@@ -166,11 +166,11 @@ class Publisher:
             publication.options.update(trace)
             self._open[publication] = None
             try:
-                await self._repeat(publication)
+                await self._retry(publication)
             finally:
                 del self._open[publication]
 
-    async def _repeat(self, publication: Publication) -> None:
+    async def _retry(self, publication: Publication) -> None:
         """Sends publication until a router accepts it. Retries end DEFAULT_TIMEOUT after the first failure."""
         deadline = None
         while True:

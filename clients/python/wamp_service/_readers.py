@@ -38,12 +38,12 @@ class Reader(Inbox):
         self._arrived = asyncio.Event()
         self._changed = asyncio.Event()
         self._error: CallError | None = None
-        self._heard = False  # the router has sent an event or notice
+        self._received_any = False  # the router has sent an event or notice
         self._settled = False  # true while no SUBSCRIBE or UNSUBSCRIBE is due
         self._waiting = False  # the job waits for an event
         self._match = match
         self._handled = position  # the history position up to which the job has handled all events
-        self._in_hand: Event | None = None  # the event that the job is handling
+        self._current_event: Event | None = None  # the event that the job is handling
         self._topic = Topic(uri, match, self._changed.set)
         self._topic.add(self, position)
 
@@ -53,11 +53,11 @@ class Reader(Inbox):
         return self._settled and not self._changed.is_set() and self._waiting and not self.queue
 
     def on_arrival(self) -> None:
-        self._heard = True
+        self._received_any = True
         self._arrived.set()
 
     def put_event(self, position: str | None, data: bytes, decoded: Message | None) -> None:
-        if not self._heard and decoded and "_position" not in decoded[3]:  # the topic has no history
+        if not self._received_any and decoded and "_position" not in decoded[3]:  # the topic has no history
             self.put_gap(position)
         super().put_event(position, data, decoded)
 
@@ -87,14 +87,14 @@ class Reader(Inbox):
 
     async def next(self) -> Event | None:
         """Returns the next event or notice, or None when the job has to return."""
-        if self._in_hand:
-            self._handled = self._in_hand.position or ""
-            self._in_hand = None
+        if self._current_event:
+            self._handled = self._current_event.position or ""
+            self._current_event = None
         await asyncio.sleep(0)  # a backlog must not block renewals of the lease
         while not self._lease.finishing:
             if self.queue:
-                self._in_hand = event_of(self.uri, *self.take())
-                return self._in_hand
+                self._current_event = event_of(self.uri, *self.take())
+                return self._current_event
             if self._error:
                 raise self._error
             self._arrived.clear()
@@ -106,7 +106,7 @@ class Reader(Inbox):
         return None
 
     def _describe(self) -> Entry:
-        waiting = len(self.queue) + (1 if self._in_hand else 0)
+        waiting = len(self.queue) + (1 if self._current_event else 0)
         return {"topic": self.uri, "match": self._match, "position": self._handled, "waiting": waiting}
 
     async def _serve(self, session: Session) -> None:
@@ -144,7 +144,7 @@ class Host(Protocol):
 
     def read(self, reader: Reader) -> None: ...
 
-    def soon(self, function: Callable[[], None]) -> None: ...
+    def call_on_loop(self, function: Callable[[], None]) -> None: ...
 
 
 @dataclass
@@ -171,7 +171,7 @@ class Events:
                     if inspect.isawaitable(result):
                         await result
         finally:
-            self._run.soon(reader.closed.set)
+            self._run.call_on_loop(reader.closed.set)
 
     def __iter__(self) -> Iterator[Event]:
         loop = self._run.loop
@@ -188,7 +188,7 @@ class Events:
                     if inspect.iscoroutine(result):
                         block_on(loop, result)
         finally:
-            self._run.soon(reader.closed.set)
+            self._run.call_on_loop(reader.closed.set)
 
     async def _open(self) -> Reader:
         reader = Reader(self._topic, self._match, self._position, self._lease, self._run.runtime.max_backlog)

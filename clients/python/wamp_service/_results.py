@@ -9,7 +9,7 @@ from typing import Any
 from autobahn.wamp.types import CallResult
 
 from ._errors import INVALID_PAYLOAD, PayloadError
-from ._types import MismatchError, annotations_of, blaming, require_pydantic, validate
+from ._types import MismatchError, annotations_of, require_pydantic, validate, wrap_annotation_errors
 
 _GENERATORS = (
     collections.abc.Iterator,
@@ -39,7 +39,7 @@ def result_converter(uri: str, handler: Callable[..., Any]) -> Callable[[Any], A
     pydantic = require_pydantic("validate_results")
     if is_generator(handler):
         return None
-    with blaming(uri):
+    with wrap_annotation_errors(uri):
         annotation = awaited(annotations_of(handler)["return"])
         if annotation in (inspect.Parameter.empty, Any, CallResult) or is_stream(annotation):
             return None

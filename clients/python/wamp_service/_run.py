@@ -140,7 +140,7 @@ class Run:
             if reader.connection:
                 reader.connection.disown()
 
-    def soon(self, function: Callable[[], None]) -> None:
+    def call_on_loop(self, function: Callable[[], None]) -> None:
         """Calls a function on the run's loop, from any thread. It does nothing without a loop."""
         if self.loop and self.loop is running_loop():
             function()
@@ -151,13 +151,13 @@ class Run:
     def subscribe(self, declaration: SubscriptionDeclaration) -> None:
         """Adds a handler to the running service, from any thread."""
         handler = EventHandler(declaration, self.runtime)
-        self.soon(self.ready.clear)
-        self.soon(lambda: self.subscriptions.add(handler))
-        self.soon(self._changed.set)
+        self.call_on_loop(self.ready.clear)
+        self.call_on_loop(lambda: self.subscriptions.add(handler))
+        self.call_on_loop(self._changed.set)
 
     def unsubscribe(self, declaration: SubscriptionDeclaration) -> None:
         """Removes a handler, from any thread."""
-        self.soon(lambda: self.subscriptions.remove(declaration))
+        self.call_on_loop(lambda: self.subscriptions.remove(declaration))
 
     def read(self, reader: Reader) -> None:
         settings = dataclasses.replace(self._settings, instance=f"{self._settings.instance}-events")
@@ -293,7 +293,7 @@ class Run:
                 await asyncio.gather(*(_open(handler, session, refusals) for handler in missing))
                 if session.retired.is_set():
                     return
-                self._offer(session, refusals)
+                self._enable_jobs(session, refusals)
                 if not stepping:
                     self.status.set("ready")
                     stepping = asyncio.create_task(self._run_steps(session))
@@ -309,14 +309,14 @@ class Run:
                 if session.revoked.is_set():
                     log.warning("the router has removed a registration or subscription")
                     announced = False
-                    self._withdraw()
+                    self._set_unready()
                 elif self._changed.is_set():
                     continue
                 await wait_any(self.stopping, self._changed, timeout=backoff)
                 backoff = min(2 * backoff, _MAX_BACKOFF)
             await session.retired.wait()
         finally:
-            self._withdraw()
+            self._set_unready()
             if stepping and stepping in self.steps:
                 stepping.cancel()  # not awaited: a step in a thread must not delay the next session
 
@@ -344,15 +344,15 @@ class Run:
             return False
         return True
 
-    def _offer(self, session: Session, refusals: dict[Procedure | Topic, str]) -> None:
+    def _enable_jobs(self, session: Session, refusals: dict[Procedure | Topic, str]) -> None:
         """Lets the jobs request the lease, unless a registration was refused temporarily with UNAVAILABLE."""
         if self._jobs and all(p.is_open(session) or refusals.get(p) != UNAVAILABLE for p in self._procedures.values()):
-            self._jobs.offer(session)
+            self._jobs.set_session(session)
 
-    def _withdraw(self) -> None:
+    def _set_unready(self) -> None:
         self.ready.clear()
         if self._jobs:
-            self._jobs.offer(None)
+            self._jobs.set_session(None)
 
     def _missing(self, session: Session) -> list[Procedure | Topic]:
         procedures = [procedure for procedure in self._procedures.values() if not procedure.is_open(session)]

@@ -10,7 +10,7 @@ from typing import Any, Generic, Literal, TypeVar, cast, overload
 from autobahn.asyncio.wamp import ApplicationSession
 
 from . import _settings
-from ._addressed import Outcome, check_hash_of_all
+from ._addressed import Outcome, check_call_all_hash
 from ._backlog import DEFAULT_LIMIT
 from ._calls import DEFAULT_TIMEOUT, Call
 from ._description import describe
@@ -251,7 +251,7 @@ class Service:
 
         def declare(handler: Callable[..., Any]) -> SubscriptionDeclaration:
             return SubscriptionDeclaration(
-                topic, match, handler, on_gap, position, retained, alone=bool(position), on_refused=on_refused
+                topic, match, handler, on_gap, position, retained, exclusive=bool(position), on_refused=on_refused
             )
 
         return Subscription(self._wamp_service, declare)
@@ -416,7 +416,7 @@ class Service:
         call = Call(uri, args, {**(kwargs or {}), **more}, idempotent, timeout, transaction_hash)
         if call.instance is not None:
             raise TypeError("call_all takes no instance: use call for one worker")
-        check_hash_of_all(transaction_hash)
+        check_call_all_hash(transaction_hash)
         run = self._wamp_service.run_for_request()
         return await on_loop(run.loop, run.call_all(call, convert))
 

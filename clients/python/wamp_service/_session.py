@@ -180,7 +180,7 @@ class Session(ApplicationSession):
         if isinstance(msg, message.Goodbye) and self.session_id is None:
             self.end(msg.reason)  # GOODBYE has arrived together with WELCOME, which Autobahn handles later
         elif isinstance(msg, message.Abort):
-            if not self.abilities and _is_lasting(msg.reason):
+            if not self.abilities and _is_permanent(msg.reason):
                 self.refusal = msg.reason
             self.end(_cause(msg))  # Autobahn expects ABORT only before WELCOME
         elif not self.ended.is_set():
@@ -246,7 +246,7 @@ class Session(ApplicationSession):
             return request
         if sent:
             self._requests[request.id] = request
-            self._regulate()
+            self._update_reading()
         else:
             request.answer.set_exception(SessionLostError(self.cause or "the connection is closing", not_executed=True))
         return request
@@ -268,7 +268,7 @@ class Session(ApplicationSession):
         It reports whether it has done so, in which case msg must not be sent.
         """
         self.shared = True
-        self._regulate()
+        self._update_reading()
         if isinstance(msg, message.Unsubscribe) and msg.subscription in self.subscribers:
             self.onMessage(message.Unsubscribed(msg.request))
             return True
@@ -283,9 +283,9 @@ class Session(ApplicationSession):
             self._behind.add(request.id)
         else:
             self._behind.discard(request.id)
-        self._regulate()
+        self._update_reading()
 
-    def _regulate(self) -> None:
+    def _update_reading(self) -> None:
         """Pauses reading from the socket while the session's only work is streams with slow readers, or resumes it.
 
         WAMP has no flow control for one call, and the answers that renew a lease arrive on the same socket.
@@ -379,7 +379,7 @@ class Session(ApplicationSession):
         return uri in REFUSALS and self.abilities.get("x_marks_refusals") is True
 
 
-def _is_lasting(reason: str) -> bool:
+def _is_permanent(reason: str) -> bool:
     """Reports whether the reason of an ABORT is about the client, and not about a temporary state of the router."""
     return reason not in (AUTHENTICATION_FAILED, UNAVAILABLE) and not reason.startswith("wamp.close.")
 

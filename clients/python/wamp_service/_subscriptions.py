@@ -14,9 +14,9 @@ class Subscriptions:
     def __init__(self, on_change: Callable[[], None]) -> None:
         self._on_change = on_change
         self._topics: dict[tuple[str, str], Topic] = {}  # by URI and match
-        # The topics that may need a SUBSCRIBE or UNSUBSCRIBE. All others are up to date in the session _checked_in.
+        # The topics that may need a SUBSCRIBE or UNSUBSCRIBE. All others are up to date in _checked_session.
         self._unchecked: dict[tuple[str, str], Topic] = {}
-        self._checked_in: Session | None = None
+        self._checked_session: Session | None = None
         self._handlers: dict[SubscriptionDeclaration, EventHandler] = {}
         self._closed = False
 
@@ -50,8 +50,8 @@ class Subscriptions:
 
         It visits only the topics that have changed, unless the session is new or the router has revoked something.
         """
-        if session is not self._checked_in or session.revoked.is_set():
-            self._checked_in = session
+        if session is not self._checked_session or session.revoked.is_set():
+            self._checked_session = session
             self._unchecked = dict(self._topics)
         missing = {}
         for key, topic in self._unchecked.items():

@@ -8,7 +8,7 @@ from collections.abc import AsyncGenerator, Callable, Coroutine, Generator
 from typing import Any
 
 from ._errors import CANCELED, CallError
-from ._places import StreamLender
+from ._permits import StreamLender
 from ._streams import END
 from ._threads import in_handler_thread
 

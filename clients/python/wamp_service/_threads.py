@@ -10,7 +10,7 @@ import threading
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from ._places import Places, Turn, inherit
+from ._permits import Claim, Permits, inherit
 
 
 class _Thread(threading.Thread):
@@ -52,7 +52,7 @@ class Threads:
     """A pool of threads."""
 
     def __init__(self, limit: int, name: str) -> None:
-        self.places = Places(limit)
+        self.permits = Permits(limit)
         self._limit = limit
         self._name = name
         self._idle: list[_Thread] = []
@@ -88,7 +88,7 @@ class Worker:
         self._outer = inherit(transaction_hash)
         self._thread: _Thread | None = None
         self.context: contextvars.Context | None = None  # the context in which functions run in _thread
-        self._reserved: Turn | None = None  # the claim made by reserve; its source is None once the permit is released
+        self._reserved: Claim | None = None  # the claim made by reserve; its source is None once the permit is released
         self.queued = False  # true while a function waits for a thread permit
 
     async def invoke(self, function: Callable[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Any:
@@ -101,7 +101,7 @@ class Worker:
         if not inspect.isawaitable(result):
             return result
         if self._reserved:
-            self.release_place()
+            self.release_permit()
         else:
             self.close()
         return await result
@@ -112,10 +112,10 @@ class Worker:
         If a hook and its handler queued separately, each waiting call would occupy a thread in between.
         """
         if not self._reserved:
-            self._reserved = self._threads.places.request(self._owner, self._outer)
+            self._reserved = self._threads.permits.request(self._owner, self._outer)
             await self._admission(self._reserved)
 
-    def release_place(self) -> None:
+    def release_permit(self) -> None:
         """Releases the reserved permit, so that each following call of run acquires its own."""
         if self._reserved:
             self._reserved.end()
@@ -124,12 +124,12 @@ class Worker:
         """Runs a function in the thread. A thread cannot be interrupted, so a cancellation waits for its end."""
         if self._reserved and self._reserved.source:
             return await uninterrupted(self._submit(self._reserved, function))
-        turn = self._threads.places.request(self._owner, self._outer)
+        claim = self._threads.permits.request(self._owner, self._outer)
         try:
-            await self._admission(turn)
-            return await uninterrupted(self._submit(turn, function))
+            await self._admission(claim)
+            return await uninterrupted(self._submit(claim, function))
         finally:
-            turn.end()
+            claim.end()
 
     def close(self) -> None:
         if self._reserved:
@@ -139,17 +139,17 @@ class Worker:
             self._thread = None
             self.context = None
 
-    async def _admission(self, turn: Turn) -> None:
+    async def _admission(self, claim: Claim) -> None:
         self.queued = True
-        await turn.admitted.wait()
+        await claim.admitted.wait()
         self.queued = False
 
-    def _submit(self, turn: Turn, function: Callable[[], Any]) -> "asyncio.Future[Any]":
+    def _submit(self, claim: Claim, function: Callable[[], Any]) -> "asyncio.Future[Any]":
         if not self._thread or self.context is None:
             self._thread = self._threads.take()
             self.context = contextvars.copy_context()
         context = self.context
-        context.run(turn.enter_thread, self._outer)
+        context.run(claim.enter_thread, self._outer)
         loop = asyncio.get_running_loop()
         result = loop.create_future()
 

@@ -89,7 +89,7 @@ class Parameters:
 
     def __init__(self, uri: str, handler: Callable[..., Any]) -> None:
         require_pydantic("validate")
-        with blaming(uri):
+        with wrap_annotation_errors(uri):
             self._signature = inspect.signature(handler, eval_str=True)
             annotations = annotations_of(handler)
             self.all = {name: _parameter(each, annotations[name]) for name, each in self._signature.parameters.items()}
@@ -203,7 +203,7 @@ def _converted(parameter: Parameter, value: Any) -> Any:
 
 
 @contextlib.contextmanager
-def blaming(uri: str) -> Iterator[None]:
+def wrap_annotation_errors(uri: str) -> Iterator[None]:
     try:
         yield
     except Exception as error:
@@ -212,14 +212,14 @@ def blaming(uri: str) -> Iterator[None]:
 
 def validate(adapter: Any, value: Any, name: str) -> Any:
     try:
-        return _by_either_rules(adapter, value)
+        return _validate_python_or_json(adapter, value)
     except sys.modules["pydantic"].ValidationError as error:  # an import would take as long as the validation
         # Not the error's own text, which quotes the value.
         found = [f"{'.'.join(map(str, (name, *e['loc'])))}: {e['msg']}" for e in error.errors()[:_MAX_FIELDS]]
         raise MismatchError("; ".join(found)) from None
 
 
-def _by_either_rules(adapter: Any, value: Any) -> Any:
+def _validate_python_or_json(adapter: Any, value: Any) -> Any:
     """Validates value in pydantic's Python mode, and if that fails in its JSON mode.
 
     Only Python mode accepts bytes, and only JSON mode lets a strict model accept a string for a UUID.

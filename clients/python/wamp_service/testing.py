@@ -97,7 +97,7 @@ class TestClient:
             raise RuntimeError("lease needs a TestClient that is started and has no lease")
         lease = Lease(self.term, math.inf)
         self._lease = lease
-        self._router.set_beginning(True)
+        self._router.pin_start_position(True)
         jobs = self._lifecycle.declared.jobs
         threads = Threads(max(1, len(jobs)), "wamp-job")
         self._jobs = [asyncio.create_task(self._run_job(job, lease, threads)) for job in jobs]
@@ -111,7 +111,7 @@ class TestClient:
         finally:
             await self.lose_lease()
             threads.close()
-            self._router.set_beginning(False)
+            self._router.pin_start_position(False)
             self._lease = None
 
     async def lose_lease(self) -> None:

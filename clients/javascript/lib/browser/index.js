@@ -57,7 +57,7 @@ const platform = {
       },
     };
   },
-  nextTurn: () => new Promise((resolve) => {
+  yieldToLoop: () => new Promise((resolve) => {
     if (typeof MessageChannel === 'undefined') { // as in React Native
       setTimeout(resolve, 0);
       return;

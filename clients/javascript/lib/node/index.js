@@ -4,7 +4,7 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 const { hostname } = require('node:os');
 const { setImmediate } = require('node:timers/promises');
 const autobahn = require('autobahn');
-const { AutobahnGuest } = require('./guest');
+const { AutobahnAdapter } = require('./adapter');
 const { readLogin } = require('./login');
 const { dialer } = require('./socket');
 
@@ -29,7 +29,7 @@ const platform = {
   login: readLogin,
   dialer,
   createStorage: () => new AsyncLocalStorage(),
-  nextTurn: () => setImmediate(),
+  yieldToLoop: () => setImmediate(),
   onSignal(signaled) {
     let received = false;
     const unlisten = () => SIGNALS.forEach((signal) => process.off(signal, listener));
@@ -53,7 +53,7 @@ const platform = {
   },
   Result: autobahn.Result,
   isLibraryError: (error) => error instanceof autobahn.Error,
-  createGuest: (host) => new AutobahnGuest(host),
+  createAdapter: (host) => new AutobahnAdapter(host),
 };
 
 module.exports = { platform };

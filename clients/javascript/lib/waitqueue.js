@@ -3,8 +3,8 @@
 const { Flag } = require('./flag');
 
 /** The requests that wait for a session. Each gets a sequence number when it is made, and keeps it for its retries. */
-class Line {
-  #lastTicket = 0;
+class WaitQueue {
+  #lastSequence = 0;
   /** Maps the sequence number of each waiting request to the flag that wakes it. @type {Map<number, Flag>} */
   #waiting = new Map();
 
@@ -12,26 +12,26 @@ class Line {
     return this.#waiting.size === 0;
   }
 
-  nextTicket() {
-    return ++this.#lastTicket;
+  nextSequence() {
+    return ++this.#lastSequence;
   }
 
   /**
    * Adds a request to the queue, and returns the flag that wake() sets for it.
-   * @param {number} ticket
+   * @param {number} sequence
    */
-  enter(ticket) {
+  enter(sequence) {
     const woken = new Flag();
-    this.#waiting.set(ticket, woken);
+    this.#waiting.set(sequence, woken);
     return woken;
   }
 
   /**
    * Removes a request one microtask later, just before its task resumes, so that no new request finds the queue empty too early.
-   * @param {number} ticket
+   * @param {number} sequence
    */
-  leave(ticket) {
-    void Promise.resolve().then(() => this.#waiting.delete(ticket));
+  leave(sequence) {
+    void Promise.resolve().then(() => this.#waiting.delete(sequence));
   }
 
   /** Wakes the requests in the order of their sequence numbers. */
@@ -40,4 +40,4 @@ class Line {
   }
 }
 
-module.exports = { Line };
+module.exports = { WaitQueue };

@@ -5,7 +5,7 @@ import threading
 from typing import Any
 from unittest import mock
 
-from wamp_service import Service, _places
+from wamp_service import Service, _permits
 
 from .router import CALL, INVOCATION, RESULT, YIELD, Peer, RouterTest, soon
 
@@ -52,7 +52,7 @@ class PlacesTest(RouterTest):
             nonlocal balance
             balance = balance + self.call("com.fee")
 
-        with mock.patch.object(_places, "_STALL", 0.0001):
+        with mock.patch.object(_permits, "_STALL", 0.0001):
             await self.route(await self.serve(1, deposit=book, refund=book), ["com.deposit", "com.refund"] * 10)
         self.assertEqual(balance, 20)
 
@@ -61,7 +61,7 @@ class PlacesTest(RouterTest):
             self.call("com.fee")
             return threading.get_ident()
 
-        with mock.patch.object(_places, "_STALL", 600):
+        with mock.patch.object(_permits, "_STALL", 600):
             peer = await self.serve(3, a=work, b=work, c=work, d=work)
             self.assertEqual(len(set(await self.route(peer, [*self.registrations] * 5))), 3)
 
@@ -73,6 +73,6 @@ class PlacesTest(RouterTest):
         self.assertEqual(await self.route(peer, ["com.outer"] * 3), [3] * 3)
 
     async def test_call_that_comes_back_through_another_process_gets_a_spare_place(self) -> None:
-        with mock.patch.object(_places, "_STALL", 0.02):
+        with mock.patch.object(_permits, "_STALL", 0.02):
             peer = await self.serve(2, outer=lambda: self.call("com.inner"), inner=lambda: 1)
             self.assertEqual(await self.route(peer, ["com.outer"] * 10, keep_hash=False), [1] * 10)

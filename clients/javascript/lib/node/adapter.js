@@ -9,7 +9,7 @@ const {
 } = require('../messages');
 const { topicKey } = require('../sharing');
 
-/** @import { Guest } from '../platform' */
+/** @import { SessionAdapter } from '../platform' */
 /** @import { Session } from '../session' */
 
 // The label used instead of a URI in warnings, because YIELD and ERROR do not name their procedure.
@@ -18,8 +18,8 @@ const SOURCE = 'service.session';
 // PUBLISH.
 const ARGS_AT = { [YIELD]: 1, [ERROR]: 2 };
 
-/** @implements {Guest} */
-class AutobahnGuest {
+/** @implements {SessionAdapter} */
+class AutobahnAdapter {
   #host;
   #transport;
   /** The topicKey of each of Autobahn's subscriptions, by id. The package has the same id if it has subscribed to the same topic. */
@@ -77,7 +77,7 @@ class AutobahnGuest {
     if (type === CANCEL && rest[1].mode !== 'kill') this.#calls.delete(rest[0]);
     if (type === GOODBYE) {
       this.#host.leave(rest[0], rest[1]);
-    } else if (type === UNSUBSCRIBE && this.#giveUp(rest[1])) {
+    } else if (type === UNSUBSCRIBE && this.#dropSubscription(rest[1])) {
       queueMicrotask(() => this.#transport.onmessage([UNSUBSCRIBED, rest[0]]));
     } else if (type === UNREGISTER && this.#host.callees.has(rest[1])) {
       queueMicrotask(() => this.#transport.onmessage([UNREGISTERED, rest[0]]));
@@ -86,7 +86,7 @@ class AutobahnGuest {
     } else if (type === YIELD && !rest[1].progress) {
       this.#answer(YIELD, rest[0], rest.slice(1));
     } else {
-      this.#host.send(type, rest[0], programFields(rest.slice(1), this.#host.settings.losses.inValues(SOURCE), ARGS_AT[type]));
+      this.#host.send(type, rest[0], programFields(rest.slice(1), this.#host.settings.warnings.inValues(SOURCE), ARGS_AT[type]));
       if (type === SUBSCRIBE) this.#beginSubscribe(rest[0], topicKey(rest[2], rest[1].match));
     }
   }
@@ -115,7 +115,7 @@ class AutobahnGuest {
    * Removes a subscription of Autobahn, and reports whether UNSUBSCRIBE must be withheld because the id is in use or about to be.
    * @param {number} subscription
    */
-  #giveUp(subscription) {
+  #dropSubscription(subscription) {
     const key = this.#subscriptions.get(subscription);
     this.#subscriptions.delete(subscription);
     return this.#host.subscribers.has(subscription) || this.#host.openSubscribes.defer(key, subscription);
@@ -130,8 +130,8 @@ class AutobahnGuest {
   #answer(type, request, rest) {
     try {
       if (type === ERROR && typeof rest[1] !== 'string') throw new PayloadError(INVALID_PAYLOAD, "the error's URI is not a string");
-      const { losses } = this.#host.settings;
-      const onLoss = type === ERROR ? losses.inErrors(SOURCE) : losses.inValues(SOURCE);
+      const { warnings } = this.#host.settings;
+      const onLoss = type === ERROR ? warnings.inErrors(SOURCE) : warnings.inValues(SOURCE);
       this.#host.send(type, request, programFields(rest, onLoss, ARGS_AT[type]));
     } catch (error) {
       const failure = error instanceof PayloadError ? error : new PayloadError(INVALID_PAYLOAD, 'not valid JSON');
@@ -151,4 +151,4 @@ function defer() {
   return deferred;
 }
 
-module.exports = { AutobahnGuest };
+module.exports = { AutobahnAdapter };

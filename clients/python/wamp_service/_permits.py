@@ -25,10 +25,10 @@ _LONG_WAIT = 3.0
 _WARNING_INTERVAL = 60.0
 
 # The permit claims of the threads that are blocked on the code in the current context, innermost last.
-_waiting: contextvars.ContextVar[tuple["Turn", ...]] = contextvars.ContextVar("wamp_service_waiting", default=())
+_waiting: contextvars.ContextVar[tuple["Claim", ...]] = contextvars.ContextVar("wamp_service_waiting", default=())
 # Maps a transaction hash to the value of _waiting for each open call that blocks a thread. Nested calls can share a
 # hash.
-_awaited: dict[str, list[tuple["Turn", ...]]] = {}
+_awaited: dict[str, list[tuple["Claim", ...]]] = {}
 
 
 class _Queue:
@@ -36,21 +36,21 @@ class _Queue:
 
     def __init__(self, limit: int) -> None:
         self.free = limit
-        self.turns: collections.OrderedDict[Turn, None] = collections.OrderedDict()
+        self.claims: collections.OrderedDict[Claim, None] = collections.OrderedDict()
         self._limit = limit
 
     def release(self) -> None:
-        if self.turns:
-            next(iter(self.turns)).admit(self)
+        if self.claims:
+            next(iter(self.claims)).admit(self)
         elif self.free < self._limit:
             self.free += 1
 
 
-class Turn:
+class Claim:
     """The claim to a thread permit for one run of a function: first queued, then admitted, then ended."""
 
-    def __init__(self, places: "Places", owner: object) -> None:
-        self.places = places
+    def __init__(self, permits: "Permits", owner: object) -> None:
+        self.permits = permits
         self.owner = owner
         self.loan = _Queue(1)  # lends this claim's permit to the callees that its function waits for
         self.source: _Queue | None = None  # the queue that granted the permit; None while no permit is held
@@ -62,13 +62,13 @@ class Turn:
         self.queued_at = time.monotonic()
         self._queues = queues
         for queue in queues:
-            queue.turns[self] = None
+            queue.claims[self] = None
 
     def admit(self, source: _Queue) -> None:
         self._dequeue()
         self.source = source
-        self.places.running.add(self)
-        self.places.changed = time.monotonic()
+        self.permits.running.add(self)
+        self.permits.changed = time.monotonic()
         self.admitted.set()
 
     def end(self) -> None:
@@ -76,45 +76,45 @@ class Turn:
         source = self.source
         if source:
             self.source = None
-            self.places.running.remove(self)
-            self.places.changed = time.monotonic()
+            self.permits.running.remove(self)
+            self.permits.changed = time.monotonic()
             source.release()
 
-    def enter_thread(self, outer: tuple["Turn", ...]) -> None:
+    def enter_thread(self, outer: tuple["Claim", ...]) -> None:
         """Records that calls from the current context block this claim's thread, and the threads of outer."""
         _waiting.set((*outer, self))
 
     def _dequeue(self) -> None:
         for queue in self._queues:
-            del queue.turns[self]
+            del queue.claims[self]
         self._queues = []
 
 
-class StreamLender(Turn):
+class StreamLender(Claim):
     """Lends a reader's thread permit to the callee of its stream, but only while the reader waits for an item.
 
     The reader's own claim cannot lend it: the reader runs between two items, and a generator makes a new claim for each
     step.
     """
 
-    def __init__(self, reader: Turn) -> None:
-        super().__init__(reader.places, reader.owner)
+    def __init__(self, reader: Claim) -> None:
+        super().__init__(reader.permits, reader.owner)
         self.source = reader.source  # Permits.request ignores a lender without a source
         self.loan.free = 0
 
     @classmethod
     def for_reader(cls) -> "StreamLender | None":
         """Returns a lender for the thread that is blocked on the current context, or None if it has no permit."""
-        turns = _waiting.get()
-        return cls(turns[-1]) if turns else None
+        claims = _waiting.get()
+        return cls(claims[-1]) if claims else None
 
     @contextlib.asynccontextmanager
     async def lending(self) -> AsyncIterator[None]:
         """Lends the permit during the wait for one item. Unless the stream fails, the exit waits to get it back."""
-        turns = _waiting.get()
-        _waiting.set((*turns, self))
+        claims = _waiting.get()
+        _waiting.set((*claims, self))
         self.loan.release()
-        with _record(f"stream {id(self)}", turns):
+        with _record(f"stream {id(self)}", claims):
             yield
             await self._take_back()
 
@@ -131,11 +131,11 @@ class StreamLender(Turn):
         await self.admitted.wait()
 
 
-class Places:
+class Permits:
     """The permits that limit the running functions of one thread pool. Its methods run on the event loop."""
 
     def __init__(self, limit: int) -> None:
-        self.running: set[Turn] = set()
+        self.running: set[Claim] = set()
         self.changed = 0.0  # the monotonic time at which a claim was last admitted or ended
         self._shared = _Queue(limit)
         # Maps each handler to its queue for a spare permit.
@@ -145,54 +145,54 @@ class Places:
         self._limit = limit
         self._watching = False  # _watch_waits is scheduled
 
-    def request(self, owner: object, outer: tuple[Turn, ...]) -> Turn:
+    def request(self, owner: object, outer: tuple[Claim, ...]) -> Claim:
         """Returns an admitted or queued claim to a permit, which the caller must end.
 
         outer lists the claims of the threads that are blocked on this function, and may lend their permit.
         """
-        turn = Turn(self, owner)
-        lenders = [lender for lender in outer if lender.places is self and lender.source]
+        claim = Claim(self, owner)
+        lenders = [lender for lender in outer if lender.permits is self and lender.source]
         queues = [self._shared, lenders[-1].loan] if lenders else [self._shared]
         for queue in queues:
             if queue.free:
                 queue.free -= 1
-                turn.admit(queue)
-                return turn
-        turn.enqueue([*queues, self._spare[owner]] if self._has_spares else queues)
+                claim.admit(queue)
+                return claim
+        claim.enqueue([*queues, self._spare[owner]] if self._has_spares else queues)
         if self._has_spares and not self._timer:
             self._resolve_stall()
         if not self._watching:
             self._watch_waits()
-        return turn
+        return claim
 
     def _watch_waits(self) -> None:
-        turns = self._shared.turns
-        self._watching = bool(turns)
-        if not turns:
+        claims = self._shared.claims
+        self._watching = bool(claims)
+        if not claims:
             return
-        waited = time.monotonic() - next(iter(turns)).queued_at
+        waited = time.monotonic() - next(iter(claims)).queued_at
         pause = _LONG_WAIT - waited
         if pause <= 0:
             text = "%d calls and events wait for a thread, the oldest for %.0f s; the limit is threads=%d"
-            log.warning(text, len(turns), waited, self._limit)
+            log.warning(text, len(claims), waited, self._limit)
             pause = _WARNING_INTERVAL
         asyncio.get_running_loop().call_later(pause, self._watch_waits)
 
     def _resolve_stall(self) -> None:
         self._timer = None
-        if not self._shared.turns:
+        if not self._shared.claims:
             self._spare.clear()
             return
         remaining = self.changed + _STALL - time.monotonic()
         if remaining <= 0:
-            blocked = {turn for calls in list(_awaited.values()) for turns in calls for turn in turns}
+            blocked = {claim for calls in list(_awaited.values()) for claims in calls for claim in claims}
             if self.running <= blocked:
-                for owner in self._spare.keys() - {turn.owner for turn in self.running}:
+                for owner in self._spare.keys() - {claim.owner for claim in self.running}:
                     self._spare[owner].release()
         self._timer = asyncio.get_running_loop().call_later(max(remaining, _STALL / 8), self._resolve_stall)
 
 
-def inherit(transaction_hash: str | None) -> tuple[Turn, ...]:
+def inherit(transaction_hash: str | None) -> tuple[Claim, ...]:
     """Returns the permit claims of the threads that are blocked on the call with this hash.
 
     It records that calls from the current context block those threads too.
@@ -200,24 +200,24 @@ def inherit(transaction_hash: str | None) -> tuple[Turn, ...]:
     calls = _awaited.get(transaction_hash or "")
     if not calls:
         return ()
-    turns = calls[-1]
-    _waiting.set(turns)
-    return turns
+    claims = calls[-1]
+    _waiting.set(claims)
+    return claims
 
 
 def waiting_for(transaction_hash: str) -> AbstractContextManager[None]:
     """Returns a context manager for a call, within which the callee can borrow the blocked thread's permit."""
-    turns = _waiting.get()
-    return _record(transaction_hash, turns) if turns else contextlib.nullcontext()
+    claims = _waiting.get()
+    return _record(transaction_hash, claims) if claims else contextlib.nullcontext()
 
 
 @contextlib.contextmanager
-def _record(transaction_hash: str, turns: tuple[Turn, ...]) -> Iterator[None]:
+def _record(transaction_hash: str, claims: tuple[Claim, ...]) -> Iterator[None]:
     calls = _awaited.setdefault(transaction_hash, [])
-    calls.append(turns)
+    calls.append(claims)
     try:
         yield
     finally:
-        calls.remove(turns)
+        calls.remove(claims)
         if not calls:
             _awaited.pop(transaction_hash, None)

@@ -3316,7 +3316,7 @@ spec:
                 type: integer
               programmedReplicas:
                 description: programmedReplicas is the number of routers that serve
-                  that snapshot.
+                  the snapshot identified by snapshotHash.
                 format: int32
                 type: integer
               readyReplicas:

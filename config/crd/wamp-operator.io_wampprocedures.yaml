@@ -125,10 +125,10 @@ spec:
                   rule: self >= 1 && self <= 1000000
               duringHandover:
                 description: |-
-                  duringHandover is what a planned handover does with open calls. Wait waits for them, up to failover.finishWithin.
-                  Overlap lets them finish at the old instance with their old term, while the successor has the new calls and the job;
-                  that holds with failover.exclusive too, and does not suit calls with fenced writes. End ends them with
-                  wamp.error.canceled, which suits endless streams. If unset, Wait applies. It needs failover.
+                  duringHandover selects what happens to open calls during a planned handover. Wait waits for them, up to
+                  failover.finishWithin. Overlap lets them finish at the old instance with their old term, while the successor gets the
+                  new calls and runs the job. Overlap applies even with failover.exclusive, and does not suit calls with fenced writes.
+                  End ends them with wamp.error.canceled, which suits endless streams. If unset, Wait applies. It needs failover.
                 enum:
                 - Wait
                 - Overlap
@@ -544,8 +544,8 @@ spec:
                           rule: self.matches('^[A-Za-z][A-Za-z0-9_]*$')
                       by:
                         description: |-
-                          by is what the calls of a flow have in common: the caller's Session, its AuthID, or the value of an Attribute.
-                          Callers without a verified authid, or without the attribute, share one flow.
+                          by selects how waiting calls are grouped into flows: by the caller's Session, its AuthID, or the value of an
+                          Attribute. Callers without a verified authid, or without the attribute, share one flow.
                         enum:
                         - Session
                         - AuthID
@@ -561,9 +561,9 @@ spec:
                       rule: has(self.attribute) == (self.by == 'Attribute')
                   share:
                     description: |-
-                      share is what turns divide evenly, among the flows of fairness and among the procedures of instanceConcurrency.
-                      With Calls, each gets the same number of calls. With Time, each occupies the callees for the same time, so slow
-                      calls do not crowd out quick ones. If unset, Calls applies.
+                      share selects what is divided evenly among the groups of callers that fairness defines, and among the procedures that
+                      share instanceConcurrency. With Calls, each gets the same number of calls. With Time, each occupies the callees for
+                      the same time, so slow calls do not crowd out quick ones. If unset, Calls applies.
                     enum:
                     - Calls
                     - Time
@@ -817,8 +817,7 @@ spec:
               calleeList:
                 description: calleeList lists the first 20 callees, in policy order.
                 items:
-                  description: CalleeStatus is one callee, in the order in which the
-                    invocation policy sees it.
+                  description: CalleeStatus describes one callee of a procedure.
                   properties:
                     address:
                       description: address is the remote address of the callee's connection.

@@ -9,7 +9,7 @@ import (
 // CalleeStatusApplyConfiguration represents a declarative configuration of the CalleeStatus type for use
 // with apply.
 //
-// CalleeStatus is one callee, in the order in which the invocation policy sees it.
+// CalleeStatus describes one callee of a procedure.
 type CalleeStatusApplyConfiguration struct {
 	// replica is the router pod that the callee is connected to.
 	Replica *string `json:"replica,omitempty"`

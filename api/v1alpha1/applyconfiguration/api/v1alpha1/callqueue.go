@@ -19,9 +19,9 @@ type CallQueueApplyConfiguration struct {
 	Timeout *v1.Duration `json:"timeout,omitempty"`
 	// fairness lets the waiting calls of different callers take turns. If unset, the oldest call goes first.
 	Fairness *QueueFairnessApplyConfiguration `json:"fairness,omitempty"`
-	// share is what turns divide evenly, among the flows of fairness and among the procedures of instanceConcurrency.
-	// With Calls, each gets the same number of calls. With Time, each occupies the callees for the same time, so slow
-	// calls do not crowd out quick ones. If unset, Calls applies.
+	// share selects what is divided evenly among the groups of callers that fairness defines, and among the procedures that
+	// share instanceConcurrency. With Calls, each gets the same number of calls. With Time, each occupies the callees for
+	// the same time, so slow calls do not crowd out quick ones. If unset, Calls applies.
 	Share *apiv1alpha1.QueueShare `json:"share,omitempty"`
 }
 

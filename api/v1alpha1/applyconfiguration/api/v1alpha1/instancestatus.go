@@ -18,7 +18,7 @@ type InstanceStatusApplyConfiguration struct {
 	// lacks is the number of procedures that other instances serve and this instance has not registered. Optional
 	// procedures do not count.
 	Lacks *int32 `json:"lacks,omitempty"`
-	// lackedProcedures has the URIs of the first five of these procedures, separated by spaces.
+	// lackedProcedures lists the URIs of the first five procedures counted in lacks, separated by spaces.
 	LackedProcedures *apiv1alpha1.URIList `json:"lackedProcedures,omitempty"`
 }
 

@@ -11,8 +11,8 @@ import (
 //
 // QueueFairness divides waiting calls into flows, which take turns. Each flow keeps its order.
 type QueueFairnessApplyConfiguration struct {
-	// by is what the calls of a flow have in common: the caller's Session, its AuthID, or the value of an Attribute.
-	// Callers without a verified authid, or without the attribute, share one flow.
+	// by selects how waiting calls are grouped into flows: by the caller's Session, its AuthID, or the value of an
+	// Attribute. Callers without a verified authid, or without the attribute, share one flow.
 	By *apiv1alpha1.FlowSource `json:"by,omitempty"`
 	// attribute is the name of the session's attribute, for example tenant. It is required when by is Attribute.
 	Attribute *string `json:"attribute,omitempty"`

@@ -25,7 +25,7 @@ type WampClusterStatusApplyConfiguration struct {
 	Version *string `json:"version,omitempty"`
 	// snapshotHash is the hash of the realms and procedures published to the routers.
 	SnapshotHash *string `json:"snapshotHash,omitempty"`
-	// programmedReplicas is the number of routers that serve that snapshot.
+	// programmedReplicas is the number of routers that serve the snapshot identified by snapshotHash.
 	ProgrammedReplicas *int32 `json:"programmedReplicas,omitempty"`
 	// realms is the number of realms in the snapshot.
 	Realms *int32 `json:"realms,omitempty"`

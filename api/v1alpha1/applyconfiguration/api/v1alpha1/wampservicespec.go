@@ -38,10 +38,10 @@ type WampServiceSpecApplyConfiguration struct {
 	OutlierDetection *OutlierDetectionApplyConfiguration `json:"outlierDetection,omitempty"`
 	// failover configures how a standby takes over. It is always enabled.
 	Failover *ServiceFailoverApplyConfiguration `json:"failover,omitempty"`
-	// duringHandover is what a planned handover does with open calls. Wait waits for them, up to failover.finishWithin.
-	// Overlap lets them finish at the old instance with their old term, while the successor has the new calls and the job;
-	// that holds with failover.exclusive too, and does not suit calls with fenced writes. End ends them with
-	// wamp.error.canceled, which suits endless streams. If unset, Wait applies.
+	// duringHandover selects what happens to open calls during a planned handover. Wait waits for them, up to
+	// failover.finishWithin. Overlap lets them finish at the old instance with their old term, while the successor gets the
+	// new calls and runs the job. Overlap applies even with failover.exclusive, and does not suit calls with fenced writes.
+	// End ends them with wamp.error.canceled, which suits endless streams. If unset, Wait applies.
 	DuringHandover *apiv1alpha1.HandoverPolicy `json:"duringHandover,omitempty"`
 	// traffic assigns a percentage of the calls to each listed group of instances, for example to a canary. An instance
 	// with 0 percent gets no new calls.

@@ -39,6 +39,12 @@ var renamedIdentifiers = map[string]string{
 	"sayQueueMissing": "noteQueueMissing",
 }
 
+// renamedInStrings maps the private names that tests of a release quote, to find fields by reflection.
+var renamedInStrings = strings.NewReplacer(
+	`"control.Machine.partings"`, `"control.Machine.disconnections"`,
+	`"control.observed.`, `"control.activeHistory.`,
+)
+
 var (
 	// unknownName matches the file, line and column at which the compiler reports a name that does not exist.
 	unknownName = regexp.MustCompile(`(?m)^\s*(?:\./)?(\w+_test\.go):(\d+):(\d+): .*(?:undefined|unknown field)`)

@@ -174,7 +174,7 @@ func (x *tree) addGoFile(t *testing.T, file string) {
 		}
 		return `"` + module + x.resolve(t, dir) + `"`
 	})
-	write(t, x.root, file, []byte(content), 0o644)
+	write(t, x.root, file, []byte(renamedInStrings.Replace(content)), 0o644)
 }
 
 // resolve returns where an internal package of the release is in the tree. One that the product no longer has is added.

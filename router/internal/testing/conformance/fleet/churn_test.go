@@ -36,10 +36,10 @@ var notCounted = []string{
 	// The test's own.
 	"routertest.", "memnet.",
 	// Kept for longer than the test can wait. See TestOldChangesExpire and TestPartingsExpire.
-	"incidents.Log", "report.incidentLog", "control.Machine.partings",
+	"incidents.Log", "report.incidentLog", "control.Machine.disconnections",
 	// Tables of a fixed size in a lasting router or service, which fill with use: the calls of the last 15 minutes, the
 	// buckets of histograms, and the last eight changes of the active instance with the counts of their causes.
-	"view.Series", "dealer.Figures.shards", "v1alpha1.RouterTimes", "control.observed.changes", "control.observed.counts",
+	"view.Series", "dealer.Figures.shards", "v1alpha1.RouterTimes", "control.activeHistory.changes", "control.activeHistory.counts",
 }
 
 // churn uses names that no earlier round has used.

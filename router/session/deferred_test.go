@@ -390,6 +390,22 @@ func TestDeferredRefusalLeavesNoGapInInvocationIDs(t *testing.T) {
 	})
 }
 
+func TestTooDeepResultInterruptsItsOwnCallAfterASkippedID(t *testing.T) {
+	deep := wamp.Payload{Format: wamp.JSON, Args: []byte(strings.Repeat("[", 200) + strings.Repeat("]", 200))}
+	progress := wamp.MustDict(wamp.JSON, map[string]any{"progress": true})
+	runLinked(t, limited, func(t *testing.T, l *linked) {
+		l.register(l.receiver, "hang", nil, l.note)
+		l.expectAnswer(l.sender.StartCall("hang", "refused", growing), wamp.ErrPayloadSizeExceeded)
+		l.sender.StartCall("hang", "healthy")
+		_, answer := l.sender.StartOptions("hang", map[string]any{"receive_progress": true}, l.note, "deep")
+		l.expect("1:healthy", "2:deep")
+
+		l.must(l.receiver.Send(&wamp.Message{Type: wamp.Yield, Request: 2, Dict: progress, Payload: deep}))
+		l.expect("2:interrupt")
+		l.expectAnswer(answer, wamp.ErrInvalidArgument)
+	})
+}
+
 func TestDeferredCallsFillTheirCallee(t *testing.T) {
 	runLinked(t, converting, func(t *testing.T, l *linked) {
 		l.register(l.receiver, "echo", nil, l.echo)

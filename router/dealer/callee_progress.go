@@ -53,7 +53,8 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 	if reg != nil {
 		if err != nil { // fail the whole call, since a part of it cannot be converted
 			w := cl.dequeue(d.Caller)
-			cl.mu.Unlock()
+			cl.noteLoadChange(reg)
+			cl.unlock(nil)
 			w.memory.release()
 			cl.refuseDelivery(w.delivery.Caller, fmt.Errorf("a further piece: %w", err))
 			return true, nil

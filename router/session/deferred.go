@@ -78,7 +78,7 @@ func (s *Session) SendRetained(m *wamp.Message) error {
 	if !s.beginSend(m.Type) {
 		return nil
 	}
-	defer s.outlet.leave()
+	defer s.gate.leave()
 	e := copyForQueue(contract.Deferred{Message: *m})
 	e.retained = true
 	return s.queueMessage(nil, e)

@@ -79,7 +79,7 @@ func (e *queuedMessage) needsEncoding() bool { return e.converts || e.compresses
 
 // countsAsEvent reports whether the message counts against softEvents and maxEvents.
 func (e *queuedMessage) countsAsEvent() bool {
-	return e.Type == wamp.Event && e.isCostly() && !e.retained
+	return e.Type == wamp.Event && e.needsEncoding() && !e.retained
 }
 
 func (e *queuedMessage) finish(err error) (replacement *wamp.Message) {
@@ -289,7 +289,7 @@ func (q *sendQueue) fullLocked() bool {
 
 // congested reports whether publishers should wait: the queue is full, or more than softEvents events wait for conversion or
 // compression. q may be nil.
-func (q *sendQueue) congested() bool { return q != nil && q.holds((*sendQueue).congestedLocked) }
+func (q *sendQueue) congested() bool { return q != nil && q.check((*sendQueue).congestedLocked) }
 
 // congestedLocked is like congested, for callers that hold mu.
 func (q *sendQueue) congestedLocked() bool { return q.events > softEvents || q.fullLocked() }

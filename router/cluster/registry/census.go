@@ -33,7 +33,7 @@ func (t *Table) countAdded(p *Procedure) {
 	t.census.declared[p.ID] = p
 }
 
-// countCallees updates t.census before next replaces the callee list of p.
+// countCallees updates the counts for state reports before next replaces the callee list of p.
 func (t *Table) countCallees(p *Procedure, next *CalleeList) {
 	if !p.Key.IsService() {
 		t.census.local.Add(int64(next.summary().local - p.Callees().summary().local))
@@ -45,7 +45,7 @@ func (t *Table) countCallees(p *Procedure, next *CalleeList) {
 	}
 }
 
-// countDeclared rebuilds census.declared after the declarations have changed.
+// countDeclared rebuilds the index of declared procedures after the declarations have changed.
 func (t *Table) countDeclared() {
 	declared := map[wamp.ID]*Procedure{}
 	t.Procedures.Each(func(id wamp.ID, p *Procedure) {

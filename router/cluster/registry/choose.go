@@ -62,7 +62,7 @@ func (v *CalleeList) choose(cursor uint64, s *Skip) *Entry {
 }
 
 // Skip holds the inputs for choosing the callee of one call: the callees to skip, the call's key, and a source of random
-// numbers.
+// numbers. Callees are identified by their stamps, the sequence numbers of their registrations.
 type Skip struct {
 	Random  func(n int) int
 	Gone    []uint64 // stamps of callees that their replica did not find

@@ -22,8 +22,8 @@ type listIndex struct {
 	services  []string  // the distinct services that the callees belong to
 	members   []*Member // the distinct routers of the callees
 	ofSession sessionTable
-	// memory is the backing array of the list's entries, including spare capacity. The next version of the list can append a
-	// callee there without copying. Only one list may do so, so extend sets memory to nil. Only the goroutine that changes
+	// backingArray holds the list's entries, including spare capacity. The next version of the list can append a callee
+	// there without copying. Only one list may do so, so extend sets backingArray to nil. Only the goroutine that changes
 	// the table uses it.
 	memory []Entry
 
@@ -239,7 +239,7 @@ func (v *CalleeList) eachTenured(f func(*Entry)) {
 	}
 }
 
-// FindTenured is Find among the callees that are not standbys.
+// FindTenured returns a callee that is not a standby and satisfies the predicate, or nil.
 func (v *CalleeList) FindTenured(which func(*Entry) bool) *Entry {
 	index := v.index.Load()
 	if index == nil {
@@ -248,8 +248,8 @@ func (v *CalleeList) FindTenured(which func(*Entry) bool) *Entry {
 	return findAmong(index.tenured, which)
 }
 
-// withStamp returns the entries with the given stamp. There can be several, because the sides of a split cluster can assign
-// equal stamps.
+// withStamp returns the callees with the given stamp, the sequence number of a registration. There can be several, because
+// the sides of a split cluster can assign equal stamps.
 func (v *CalleeList) withStamp(stamp uint64) []Entry {
 	first, _ := slices.BinarySearchFunc(v.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
 	end := first
@@ -271,14 +271,15 @@ func (v *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
 	return nil
 }
 
-// passedSet holds the stamps of Skip.Busy and Skip.Limited as a set. Both slices only grow while a callee is chosen, so the
-// set is extended incrementally.
+// passedSet is the set of callees that a call skips because their queue is full or they are at their concurrency limit. Its
+// sources, Skip.Busy and Skip.Limited, only grow while a callee is chosen, so the set is extended incrementally.
 type passedSet struct {
 	stamps        map[uint64]struct{}
 	busy, limited int // how many elements of each slice have been added to stamps
 }
 
-// passedOver reports whether a stamp is in Busy or Limited.
+// passedOver reports whether the callee with this stamp is skipped because its queue is full or it is at its concurrency
+// limit.
 func (s *Skip) passedOver(stamp uint64) bool {
 	if len(s.Busy)+len(s.Limited) <= shortList {
 		return slices.Contains(s.Busy, stamp) || slices.Contains(s.Limited, stamp)

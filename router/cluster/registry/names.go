@@ -17,7 +17,7 @@ import (
 // differs between replicas, so they exchange names and never local ids. Clients see other ids; see publicids.go.
 
 const (
-	// slotBits are the bits of an id that SlotOf reads.
+	// slotBits masks the bits of a procedure's id that select its slot (hash bucket).
 	slotBits = (SlotCount - 1) << 3
 	// unassigned is a bit that IDOf sets for a name without a local id whose hash collides with a name in use. A lookup of
 	// such an id finds nothing.
@@ -137,7 +137,7 @@ func (t *Table) HeldNames() int {
 	return len(t.names.held)
 }
 
-// find implements IDOf. mu must be held.
+// find returns the local id of key or, if it has none, an id that no other key uses. mu must be held.
 func (n *names) find(key ProcedureKey, hash wamp.ID) wamp.ID {
 	if id, ok := n.displaced[hash][key]; ok {
 		return id

@@ -16,7 +16,7 @@ type ejections uint8
 
 const (
 	noEjections          ejections = iota
-	unavailableEjections           // callees with Entry.EjectedAsUnavailable
+	unavailableEjections           // callees that would be ejected even without outlierDetection.errors
 	allEjections
 )
 

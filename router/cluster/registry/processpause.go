@@ -36,8 +36,9 @@ func (t *Table) PeersArePatient(now time.Time) bool {
 	return withinTimeout
 }
 
-// DealingEpoch is like [Table.ActingEpoch], for choosing round-robin callees. Unlike other decisions, that may continue
-// after a pause of the process if [Table.PeersArePatient] is true.
+// DealingEpoch returns the ownership epoch in which this replica may choose round-robin callees for the procedures in s, or
+// 0 if it may not. Unlike other decisions ([Table.ActingEpoch]), that may continue after a pause of the process, if all
+// peers use an extended link timeout for this replica.
 func (t *Table) DealingEpoch(s *Slot, now time.Time) uint64 {
 	epoch := t.ActingEpoch(s, now)
 	if epoch == 0 && !t.ListsIncomplete.Load() && t.PeersArePatient(now) {

@@ -57,7 +57,7 @@ func (k RecordKey) Procedure() ProcedureKey {
 	return ProcedureKey{Realm: k.Realm, Match: k.Match, URI: k.URI}
 }
 
-// Registration returns the RegistrationID of a registration.
+// Registration returns the hash of the registered procedure's realm, match and URI.
 func (k RecordKey) Registration() wamp.ID { return RegistrationID(k.Realm, k.Match, k.URI) }
 
 // CompareKeys orders records by kind, so that a session's own record comes last: registrations, subscriptions, testaments,

@@ -43,9 +43,9 @@ type election struct {
 	list atomic.Pointer[CalleeList]
 
 	mu sync.Mutex
-	// followers are the procedures whose lists point to this election.
+	// followers holds the procedures whose active callee this service's election chooses.
 	followers map[*Procedure]struct{}
-	// disputed are the procedures whose records name this service and another one, as while routers have different
+	// disputed holds the procedures whose registrations name this service and another one, as while routers have different
 	// declarations. Only package control uses it.
 	disputed map[*Procedure]struct{}
 }
@@ -102,7 +102,7 @@ func (t *Table) linkService(p *Procedure, next *CalleeList) {
 	}
 }
 
-// setFollower adds p to e.followers if follows is true, and removes it otherwise. e may be nil.
+// setFollower records whether the service's election e chooses the active callee of p. e may be nil.
 func (e *election) setFollower(p *Procedure, follows bool) {
 	if e == nil {
 		return
@@ -174,8 +174,9 @@ func (t *Table) settleDisputes(service ProcedureKey) {
 	}
 }
 
-// listDeclaration returns the declaration that configures the list of key, or nil. The candidate list of a pool only elects
-// the runner of the job, so it does not use the pool's invocation policy.
+// listDeclaration returns the declaration that configures the callee list of key, or nil. The candidate list of a
+// load-balanced service only elects the instance that runs the background job, so it does not use the service's invocation
+// policy.
 func (t *Table) listDeclaration(key ProcedureKey) *Declaration {
 	d := t.Declaration(key)
 	if d != nil && (d.Invoke == RoundRobin || d.Invoke == Random) && key.IsService() {
@@ -184,8 +185,8 @@ func (t *Table) listDeclaration(key ProcedureKey) *Declaration {
 	return d
 }
 
-// poolCandidates orders the candidates for a pool's job by the policy first, including candidates that were added under
-// another policy.
+// poolCandidates orders the candidates for a load-balanced service's background job by the policy first, including
+// candidates that were added under another policy.
 var poolCandidates = Declaration{Invoke: First, Override: true}
 
 // Followers returns the procedures whose active callee the election of service chooses, in no order.

@@ -8,9 +8,9 @@ type summary struct {
 	flags RegistrationFlags // the union of the callees' flags
 	// local, ejected and drained count the callees that are local, that are ejected, and that are drained and not active.
 	local, ejected, drained int
-	// unavailable counts the callees with EjectedAsUnavailable.
+	// unavailable counts the ejected callees that would be ejected even without outlierDetection.errors.
 	unavailable int
-	// latest is the largest Stamp or Place of any callee.
+	// latest is the last position in the order of succession: the largest Stamp or Place of any callee.
 	latest uint64
 	// Each of the following fields is true if at least one callee has the property.
 	needsHolder    bool

@@ -85,7 +85,8 @@ func (s *topics) FindOrAdd(k RecordKey) *Topic {
 	return s.add(k, SubscriptionID(k.Realm, k.Match, k.URI))
 }
 
-// AddRecord is FindOrAdd for a new record. From then on the topic is also found by the record's public id.
+// AddRecord returns the topic of the new subscription e, and adds the topic if there is none. From then on the topic is also
+// found by e's public id.
 func (s *topics) AddRecord(e *Record) *Topic {
 	id := e.PublicID
 	if id == 0 {

@@ -71,7 +71,8 @@ type trafficSplit struct {
 	groups  []group // index 0, AllCallees, is unused
 	// drained is the number of callees in drained groups.
 	drained int
-	// draws counts the calls without a key, and seeds their positions. Successive lists of a procedure share it.
+	// draws counts the calls without a key. The count determines the traffic group of the next such call. Successive callee
+	// lists of a procedure share it.
 	draws *atomic.Uint32
 }
 
@@ -151,7 +152,8 @@ func (t *Table) formGroups(v *CalleeList, traffic *Traffic, unchanged bool) []*C
 	return lists
 }
 
-// extendGroups is a fast formGroups for the case that v has the callees of before, plus one at the end.
+// extendGroups returns one callee list per traffic group, by reusing the groups of before. v must have the callees of
+// before, plus one at the end.
 func (t *Table) extendGroups(v *CalleeList, before *trafficSplit) []*CalleeList {
 	added := &v.Entries[len(v.Entries)-1]
 	if added.group == AllCallees {

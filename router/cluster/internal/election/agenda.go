@@ -46,8 +46,8 @@ type agenda struct {
 	ticked bool
 	// derived counts the candidates evaluated since SetTime. All Runs of a step share one limit.
 	derived int
-	// moving lists the records that move to a new term or another election. They are evaluated in the same step that ends
-	// their old tenure, so that no other router sees their procedures unclaimed.
+	// moving lists the local candidates that move to a new term or another election. They are evaluated in the same step
+	// that ends their old term, so that other routers never see their procedures without a claim.
 	moving []seatKey
 	timers timers
 	// polls holds the timers of candidates that wait for a condition which no input signals.
@@ -140,7 +140,7 @@ func (m *Machine) enqueue(el *election) {
 	}
 }
 
-// Wake queues an election, so that Run evaluates its holder again.
+// Wake queues an election, so that Run evaluates its active instance again.
 func (m *Machine) Wake(key Key) {
 	el := m.elections[key]
 	if el != nil {
@@ -184,7 +184,7 @@ func (m *Machine) Tick() {
 	m.agenda.ticked = true
 	m.advanceRunOuts()
 	m.runPolls()
-	// Holders are evaluated after the loop, since they may set a timer that is due at once.
+	// Active instances are evaluated after the loop, since they may set a timer that is due at once.
 	var holders []timer
 	for len(m.agenda.timers) > 0 && !m.now.Before(m.agenda.timers[0].at) {
 		t := heap.Pop(&m.agenda.timers).(timer)
@@ -288,7 +288,8 @@ func (m *Machine) deriveMoving() {
 	}
 }
 
-// nextOf returns list.Next(). It caches the result, so that the list is not searched again for each standby.
+// nextOf returns the callee in list that should become active next. It caches the result, so that the list is not searched
+// again for each standby.
 func (m *Machine) nextOf(list *registry.CalleeList) *registry.Entry {
 	if m.cache.nextIn != list {
 		m.cache.next = list.Next()
@@ -336,7 +337,7 @@ func (m *Machine) processElection(el *election) {
 	}
 }
 
-// nextInLine returns the candidate that should act to become the holder, if the election has none. Otherwise it returns nil.
+// nextInLine returns the candidate that should become active, or nil if the election already has an active instance.
 func (m *Machine) nextInLine(key Key, list *registry.CalleeList) *registry.Entry {
 	_, follows := list.Follows()
 	switch {

@@ -21,35 +21,38 @@ type seat struct {
 	phaseSince time.Time
 	// handoverSince is when the current handover began. It is non-zero exactly in the phases Stopping and Finishing.
 	handoverSince time.Time
-	// wakesAt is the earliest timer of the seat, and pollsAt its next poll. Each is zero if there is none.
+	// wakesAt is when the candidate's earliest timer fires, and pollsAt is when it is polled next. Each is zero if there is
+	// none.
 	wakesAt, pollsAt time.Time
-	// settings are the most recently declared failover settings. A holder needs them to finish after the declaration is
-	// deleted.
+	// settings are the most recently declared failover settings. The active instance needs them to finish its handover after
+	// the declaration is deleted.
 	settings *registry.Failover
-	// pool is true if the service was last declared as a pool. It is cleared when one of the session's registrations begins
-	// to follow the service's election.
+	// pool is true if the service was last declared with roundrobin or random. It is cleared when one of the session's
+	// registrations begins to follow the service's election.
 	pool bool
 
-	// former is the tenure that the session has just ended in order to claim this election with priority, or nil. The
-	// candidate's next evaluation consumes it.
+	// former describes the term that the session has just ended in order to claim this election ahead of the standbys, or is
+	// nil. The candidate's next evaluation consumes it.
 	former *standing.Tenure
 	// wasIncumbent is true if the callee was active by its invocation policy alone when another router began the election.
 	// The candidate's next evaluation clears it.
 	wasIncumbent bool
-	// standsInFor is set while the session temporarily claims this procedure during a merge of services. It names the
-	// election that the session already holds. See standin.go.
+	// mainElection is the election in which the session is already active, while the session temporarily claims this single
+	// procedure as well during a merge of services. Otherwise it is nil. See standin.go.
 	standsInFor *Key
-	// cause is the reason for the activation, which the record publishes once the claim has won.
+	// cause is the reason why the candidate becomes active. It is published to the other routers once the candidate has
+	// enough votes.
 	cause standing.Cause
-	// reregistered is true if the holder has unregistered and registered again, so that it loses its position under the
-	// policy first. It is cleared when no handover is due, and when the session no longer holds the election.
+	// reregistered is true if the active callee has unregistered and registered again, so that it is no longer the oldest
+	// under the policy first. It is cleared when no handover is due, and when the session is no longer active.
 	reregistered bool
 	// ejections counts how often the candidate has handed over because it was ejected. It is reset after the candidate has
 	// been active for trialTime.
 	ejections int
-	// cutOffEnded is when the holder's router regained contact with the other routers after a split.
+	// cutOffEnded is when this router regained contact with the other routers after a network partition.
 	cutOffEnded time.Time
-	// passedOver is the stamp of the last standby that was logged as unable to take over. It prevents repeated warnings.
+	// passedOver identifies, by its registration's stamp, the last standby that was logged as unable to take over. It
+	// prevents repeated warnings.
 	passedOver uint64
 	ineligible ineligibility
 	ejection   ejection
@@ -82,7 +85,7 @@ func (m *Machine) find(key Key, session wamp.ID) *candidate {
 	seated := el != nil && el.seats[session] != nil
 	c := m.lookUp(key, session)
 	if c != nil && !seated {
-		// lookUp has created a seat. The evaluation removes it again if it is not needed.
+		// lookUp has created local state for the candidate. The evaluation frees that state if it is not needed.
 		m.wakeSession(key, session)
 	}
 	return c
@@ -165,8 +168,8 @@ func (m *Machine) deriveSession(key Key, session wamp.ID) {
 	}
 }
 
-// derive evaluates c. If c's published record is outdated, it only updates the record. Otherwise it makes at most one phase
-// transition, or else serves c's lease requests.
+// derive evaluates the candidate c. If the state that c publishes to other routers is outdated, derive only updates it.
+// Otherwise it makes at most one phase transition, or else answers c's lease requests.
 func (m *Machine) derive(c *candidate) {
 	m.Derivations++
 	c.pollsAt = noTime
@@ -250,7 +253,7 @@ func (m *Machine) advance(c *candidate) {
 		m.regroup(c)
 	case c.phase == Claiming && m.isOutdated(c):
 		m.resign(c)
-	case c.phase.holds(): // there are two holders, as after a split, and c must yield
+	case c.phase.holds(): // two are active, as after a partition, and c must yield
 		m.endCallsOfLostTerm(c)
 		// A router that has forgotten its peers does not notice that it was cut off, so restart failbackAfter here.
 		m.restartFailbackWait(c)
@@ -262,15 +265,15 @@ func (m *Machine) advance(c *candidate) {
 	default:
 		m.countVotes(c)
 	}
-	// A record that has yet to join its service keeps c.former, to pass it on to the service's election.
+	// A registration that has yet to join its service's election keeps c.former, so that it has priority there.
 	if c.former == former && m.ServiceFor(c.key) == "" {
 		c.former = nil
 	}
 }
 
-// End ends the local record e in the list of a procedure or service. A holder's record stays listed until the handover is
-// over. away is true if the router sends the session elsewhere; an instance that may return then keeps its record and
-// position.
+// End ends the local registration or candidacy e of the procedure or service p. An active instance stays listed until its
+// handover is over. away is true if the router tells the session to reconnect elsewhere; an instance that may return then
+// stays listed, and keeps its position in the order of succession.
 func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
 	s := *e.Standing()
 	s.Left = true

@@ -86,8 +86,8 @@ func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
 	return m.checkMembership(el.key, e)
 }
 
-// checkMembership verifies that a registration gets calls through its service's election only if the holder was elected for
-// a scope that contains the procedure.
+// checkMembership verifies that a registration gets calls through its service's election only if the active instance was
+// elected for a set of procedures that contains procedure.
 func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 	id := e.Standing().Service
 	if id == "" || e.Left() {
@@ -101,8 +101,8 @@ func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 	return nil
 }
 
-// checkOneTerm verifies that the session of own does not hold any procedure in two elections at once. t is nil for a
-// standby.
+// checkOneTerm verifies that the session of own is not active for any procedure in two elections at once. t is the set of
+// procedures that own claims or serves, or nil for a standby.
 func (m *Machine) checkOneTerm(own tenure.Record, t *tenure.ScopeState) error {
 	isActive := func(r tenure.Record) bool { return r.Session == own.Session && r.Phase.Holds() && r.Term != 0 }
 	if !isActive(own) {

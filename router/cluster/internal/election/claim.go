@@ -11,19 +11,20 @@ import (
 )
 
 const (
-	// successorWait is how long a record in phase HandedOver waits for its successor.
+	// successorWait is how long a formerly active instance waits in phase HandedOver for its successor to become active.
 	successorWait = 5 * time.Second
-	// cutOffMemory is how long a holder still yields to other holders after its router has rejoined the cluster. The other
-	// routers' lists arrive within that time.
+	// cutOffMemory is how long an active instance still yields to a second active instance after its router has rejoined the
+	// cluster. The other routers' registrations arrive within that time.
 	cutOffMemory = 3 * time.Second
 )
 
-// mayClaim reports whether a candidate should claim its election, which has no holder.
+// mayClaim reports whether c should ask the routers for their votes to become active. Its election must have no active
+// instance.
 func (m *Machine) mayClaim(c *candidate) bool {
 	switch {
 	case !c.entry.Eligible(), m.ServiceFor(c.key) != "", c.key.IsService() && c.declared == nil:
 		return false
-	// Procedures that are now declared elsewhere would get calls without being in the claim's scope.
+	// Procedures that are now declared elsewhere would get calls although the routers' votes do not cover them.
 	case m.rosters[c.key][c.entry.Session].hasMisplaced():
 		return false
 	case c.former == nil && m.nextOf(c.list) != c.entry:
@@ -33,9 +34,9 @@ func (m *Machine) mayClaim(c *candidate) bool {
 	return !m.isPreceded(c, resumes, nil)
 }
 
-// isPreceded reports whether c must not claim yet, because a session in another election has priority for some of the same
-// procedures. If so, c is woken when that session's tenure changes. Scopes that overlap except are ignored; except may be
-// nil.
+// isPreceded reports whether c must not ask for votes yet, because a session in another election has priority for some of
+// the same procedures. If so, c is woken when that session's claim or term changes. Sets of procedures that overlap the
+// argument except, which may be nil, are ignored.
 func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.ScopeState) bool {
 	strict := m.needsMajority(c.list)
 	isAhead := func(other tenure.Record) bool {
@@ -53,8 +54,9 @@ func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.ScopeSta
 	return false
 }
 
-// precedes reports whether t, a tenure in an overlapping election, has priority over a claim of e. resumes is true if e was
-// the holder and only needs a new term. It then claims even while t is a holder, to stay ahead of the standbys.
+// precedes reports whether t, a candidate for some of the same procedures in another election, has priority over e. resumes
+// is true if e was active and only needs a new term. e then asks for votes even while t is active, to stay ahead of the
+// standbys.
 func precedes(t tenure.Record, e *registry.Entry, resumes bool) bool {
 	if t.Phase != standing.Claiming {
 		return !resumes
@@ -83,8 +85,8 @@ func (m *Machine) beginClaim(c *candidate) {
 	case predecessor != nil:
 		t.Cause = predecessor.Standing().Handover
 		t.Pinned = t.Cause == standing.Switchover
-		// An edit may have made the successor incomplete after it was named, so use the predecessor's Forced. Routers of
-		// link protocol 6 do not set that field.
+		// After an edit, the successor may lack procedures that were not required when it was named, so copy Forced from the
+		// predecessor. Routers of link protocol 6 do not set that field.
 		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < protocol.Scopes
 		t.Forced = t.Pinned && c.next.Incomplete && (predecessor.Standing().Forced || isOlder)
 	default:
@@ -132,8 +134,8 @@ func (m *Machine) onVote(from *registry.Member, v *Vote) {
 	}
 }
 
-// awaitSuccessor keeps the former holder c in phase HandedOver until its successor is no longer eligible or successorWait
-// has passed. The timeout also covers a successor that was active too briefly for this router to see it.
+// awaitSuccessor keeps the formerly active instance c in phase HandedOver until its successor is no longer eligible or
+// successorWait has passed. The timeout also covers a successor that was active too briefly for this router to see it.
 func (m *Machine) awaitSuccessor(c *candidate) {
 	deadline := c.phaseSince.Add(successorWait)
 	if needsFailback(c) { // successorWait begins only when c's lease has expired
@@ -167,8 +169,8 @@ func needsFailback(c *candidate) bool {
 	return c.list.Best(hasWaited) == nil
 }
 
-// deriveCutOff sets CutOff on a holder whose router is, or recently was, cut off from the cluster. If there are two holders
-// after a split, the holder with this flag yields.
+// deriveCutOff sets CutOff on an active instance whose router is, or recently was, cut off from the cluster. If two
+// instances are active after a network partition, the instance with this flag yields.
 func (m *Machine) deriveCutOff(c *candidate) {
 	switch {
 	case m.members.CutOff:

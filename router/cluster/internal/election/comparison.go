@@ -14,7 +14,7 @@ import (
 )
 
 // This file compares the instances of a service by the required procedures that they have registered. The comparison decides
-// which standby becomes active when there is no holder, and whether a standby replaces a healthy holder.
+// which standby takes over when there is no holder (active instance), and whether a standby replaces a healthy holder.
 //
 // For the choice among standbys, each router marks a local candidate as incomplete if another candidate has registered more
 // of the procedures that the manifest lists or, in a tie, more of the latest holder's procedures. All routers order the
@@ -28,8 +28,8 @@ import (
 // In a pool, an instance's share of the traffic matters more than its procedures. So only the instances with the highest
 // rank can make another instance incomplete or challenge it.
 
-// compareDelay is the time from a change of a service's records to the comparison of its instances, unless the service has
-// no holder.
+// compareDelay is the time from a change of a service's registrations to the comparison of its instances' procedures. There
+// is no delay if no instance is active.
 const compareDelay = 100 * time.Millisecond
 
 // comparison is the result of the last comparison of the instances of a service.
@@ -37,8 +37,8 @@ type comparison struct {
 	// best holds, for each health level, the best procedure counts among the eligible candidates that are at least that
 	// healthy.
 	best [succession.Lost + 1]coverage
-	// challengers holds the standbys that have a better set of procedures than the holder. challenged is that holder's
-	// session.
+	// challengers holds the standbys that have a better set of procedures than the active instance. challenged is that
+	// instance's session.
 	challengers map[wamp.ID]challenge
 	challenged  wamp.ID
 	// compareAt is when the next comparison is due, or zero.
@@ -46,16 +46,17 @@ type comparison struct {
 }
 
 // coverage counts an instance's required procedures: listed is how many of them the manifest lists, and served is how many
-// of them the latest holder has served.
+// of them the most recently active instance has served.
 type coverage struct{ listed, served int }
 
 func (a coverage) less(b coverage) bool {
 	return cmp.Or(cmp.Compare(a.listed, b.listed), cmp.Compare(a.served, b.served)) < 0
 }
 
-// challenge holds the timing for a healthy standby that is to replace the holder because it has a better set of procedures.
+// challenge holds the timing for a healthy standby that is to replace the active instance because it has a better set of
+// procedures.
 type challenge struct {
-	// since is when the standby was first found to have better procedures, and dueAt is when it may replace the holder.
+	// since is when the standby was first found to have better procedures, and dueAt is when it may take over.
 	since, dueAt time.Time
 }
 
@@ -66,8 +67,8 @@ func (m *Machine) scheduleComparison(el *election) {
 	}
 }
 
-// compare recomputes which instances of a service lack procedures or permissions, and which should replace the holder. It
-// does nothing unless a comparison is due.
+// compare recomputes which instances of a service lack procedures or permissions, and which should replace the active
+// instance. It does nothing unless a comparison is due.
 func (m *Machine) compare(el *election, list *registry.CalleeList) {
 	holder := list.Holder()
 	if el.compareAt.IsZero() || (m.now.Before(el.compareAt) && holder != nil) {
@@ -93,8 +94,8 @@ func (m *Machine) compare(el *election, list *registry.CalleeList) {
 	m.comparePermissions(el)
 }
 
-// leastRank returns the minimum rank of the candidates whose procedures others are compared with. In a pool, that is the
-// highest rank of a healthy candidate.
+// leastRank returns the rank (degree of preference) that a candidate needs for its procedures to be expected of the others.
+// With roundrobin or random, that is the highest rank of a healthy candidate.
 func (m *Machine) leastRank(el *election, list *registry.CalleeList) (rank int) {
 	if !m.isPool(el.key) {
 		return math.MinInt // a rank can be negative; see demoteIfFailing
@@ -125,8 +126,9 @@ func (m *Machine) bestCoverage(el *election, list *registry.CalleeList, leastRan
 	return best
 }
 
-// isRestartOfFailedRelease reports whether e has recently registered after a holder of the same application release failed.
-// A crashing instance can restart before its old lease expires, and must not win each time because it has more procedures.
+// isRestartOfFailedRelease reports whether e has recently registered after an active instance of the same application
+// release failed. A crashing instance can restart before its old lease expires, and must not win each time because it has
+// more procedures.
 func (m *Machine) isRestartOfFailedRelease(el *election, e *registry.Entry) bool {
 	t := &el.history.trial
 	r := m.rosters[el.key][e.Session]
@@ -155,7 +157,7 @@ func (m *Machine) isIncomplete(el *election, e *registry.Entry) bool {
 	return el.key.IsService() && m.coverageOf(el, e).less(el.best[health])
 }
 
-// findChallengers returns the healthy standbys that have better procedures than the holder.
+// findChallengers returns the healthy standbys that have a better set of procedures than holder, the active instance.
 func (m *Machine) findChallengers(el *election, list *registry.CalleeList, holder *registry.Entry, leastRank int) (found map[wamp.ID]challenge) {
 	own := m.rosters[el.key][holder.Session]
 	if own == nil {
@@ -185,14 +187,16 @@ func (m *Machine) findChallengers(el *election, list *registry.CalleeList, holde
 	return found
 }
 
-// expectedProcedures lists the required procedures that a holder should serve. Both lists are empty if it serves them all.
+// expectedProcedures lists the required procedures that the active instance should serve. Both lists are empty if it serves
+// them all.
 type expectedProcedures struct {
-	// listed holds the procedures that the manifest names, and earlier the procedures that earlier holders served.
+	// listed holds the procedures that the manifest names, and earlier the procedures that previously active instances
+	// served.
 	listed, earlier []Key
 }
 
-// expectedOf returns the procedures that the holder should serve. If it serves them all, expectedOf returns empty lists and
-// marks the holder as complete in the service's history.
+// expectedOf returns the procedures that holder, the active instance, should serve. If it serves them all, expectedOf
+// returns empty lists and records that in the service's history.
 func (m *Machine) expectedOf(el *election, holder *roster) (n expectedProcedures) {
 	h := &el.history
 	isRequired := func(procedure Key) bool {
@@ -213,7 +217,8 @@ func (m *Machine) expectedOf(el *election, holder *roster) (n expectedProcedures
 	return expectedProcedures{}
 }
 
-// challengeOf reports whether standby has a better set of procedures than holder, and returns when it may replace holder.
+// challengeOf reports whether standby has a better set of procedures than the active instance holder, and returns when it
+// may take over.
 func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, needed expectedProcedures, since time.Time) (dueAt time.Time, challenges bool) {
 	own := m.rosters[el.key][holder.Session]
 	other := m.rosters[el.key][standby.Session]
@@ -221,8 +226,8 @@ func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, nee
 	hasMore := m.sizeOf(el.key, standby) > m.sizeOf(el.key, holder) && len(lackedBy(own, other)) <= refused
 	listed := succession.Differ(needed.listed, own.serves, other.serves)
 	earlier := succession.Differ(needed.earlier, own.serves, other.serves)
-	// A switchover or drain deliberately gave up the procedures that the new holder lacks. So they are no advantage for a
-	// standby that was already registered then.
+	// A switchover or drain deliberately gave up the procedures that the new active instance lacks. So they are no advantage
+	// for a standby that was already registered then.
 	if cause := holder.Standing().Cause; cause == standing.Switchover || cause == standing.InstanceDrained {
 		if standby.Place() <= holder.Standing().Horizon {
 			earlier.Gained = 0
@@ -246,15 +251,15 @@ func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, nee
 	return since, true
 }
 
-// challenges reports whether the last comparison found that standby has a better set of procedures than holder, and returns
-// when it may replace holder.
+// challenges reports whether the last comparison found that standby has a better set of procedures than the active instance
+// holder, and returns when it may take over.
 func (el *election) challenges(standby, holder wamp.ID) (dueAt time.Time, challenges bool) {
 	c, found := el.challengers[standby]
 	return c.dueAt, found && el.challenged == holder
 }
 
-// supersedes reports whether standby should replace the holder c now, because it has a better set of procedures. If that is
-// due later, it sets a timer for c.
+// supersedes reports whether standby should replace the active instance c now, because it has a better set of procedures. If
+// that is due later, it sets a timer for c.
 func (m *Machine) supersedes(c *candidate, standby *registry.Entry) bool {
 	dueAt, challenges := c.election.challenges(standby.Session, c.entry.Session)
 	if !challenges {

@@ -8,20 +8,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A handover can take longer than the ejection that caused it. If the handover were abandoned when the ejection expires, a
-// hung holder would get new calls, and the next handover would have to wait for them from the start. So a holder is treated
-// as ejected until its handover is over.
+// An active instance is ejected (skipped for a while) when it fails several calls in a row. The resulting handover can
+// outlast the ejection. If the handover were abandoned then, a hung instance would get new calls, and the next handover
+// would have to wait for them from the start. So the instance is treated as ejected until its handover is over.
 
-// ejection remembers that a holder was ejected, even after the ejection has expired. It is cleared when no handover is due
-// any more, and when the session no longer holds the election.
+// ejection remembers that the active instance was ejected for failing calls, even after the ejection has expired. It is
+// cleared when no handover is due any more, and when the session is no longer active.
 type ejection struct {
-	// pending is true if the holder has been ejected at some time while the current handover was due.
+	// pending is true if the active instance was ejected for failing calls at some time while the current handover was due.
 	pending bool
-	// procedures holds the service's procedures for which the holder was ejected.
+	// procedures holds the service's procedures for which the active instance was ejected.
 	procedures map[Key]struct{}
 }
 
-// noteEjection copies a current ejection of the holder c into c.ejection, which lasts until the handover is over.
+// noteEjection records in c.ejection whether the active instance c is ejected for failing calls. That state lasts until the
+// handover is over.
 func (m *Machine) noteEjection(c *candidate) {
 	if c.entry.EjectedUntil == 0 {
 		return
@@ -36,7 +37,7 @@ func (m *Machine) noteEjection(c *candidate) {
 	}
 }
 
-// health returns the health of a holder, and the cause unless it is healthy.
+// health returns the health of the active instance c and, unless it is healthy, the cause to report for replacing it.
 func (c *candidate) health() (succession.Health, standing.Cause) {
 	handicap, cause := c.entry.Handicap()
 	if c.ejection.pending && succession.Health(handicap) < succession.Ejected {
@@ -45,7 +46,7 @@ func (c *candidate) health() (succession.Health, standing.Cause) {
 	return succession.Health(handicap), cause
 }
 
-// hasEjectedProcedure reports whether standby has registered a procedure for which the holder c was ejected.
+// hasEjectedProcedure reports whether standby has registered a procedure for which the active instance c was ejected.
 func (m *Machine) hasEjectedProcedure(c *candidate, standby *registry.Entry) bool {
 	return slices.ContainsFunc(sortedKeys(c.ejection.procedures), m.rosters[c.key][standby.Session].has)
 }

@@ -18,8 +18,9 @@ import (
 // one record, called its candidacy, and the records of the session's procedures refer to the service. So a take-over changes
 // two records, however many procedures there are.
 //
-// The set of procedures that a holder was elected for never changes, and a registration moves to another election only while
-// its session neither claims nor holds it. So when an edit changes the set, the holder hands over to itself: see regroup.
+// The set of procedures that an instance was elected for never changes, and a registration moves to another election only
+// while its session is neither collecting votes nor active for it. So when an edit changes the set, the active instance
+// hands over to itself: see regroup.
 
 // service holds a service's procedures according to this router's declarations, and the roles of its instances.
 type service struct {
@@ -31,8 +32,8 @@ type service struct {
 	pool bool
 	// roles holds every role that an instance of the service has logged in with. It survives edits of the declarations.
 	roles map[string]struct{}
-	// holderRole is the role of the latest holder that this router has seen, or "". Like roles, it is cleared only when the
-	// service is deleted or renamed.
+	// holderRole is the role of the last active instance that this router has seen, or "". Like roles, it is cleared only
+	// when the service is deleted or renamed.
 	holderRole string
 }
 
@@ -147,7 +148,7 @@ func (m *Machine) declaredIn(procedure Key) (Key, *service) {
 	return key, m.declared[key]
 }
 
-// ServiceFor returns the id of the service whose holder should get the calls of a procedure, or "".
+// ServiceFor returns the id of the service whose active instance should get the calls of a procedure, or "".
 func (m *Machine) ServiceFor(procedure Key) string {
 	key, s := m.declaredIn(procedure)
 	if s == nil || (s.pool && !hasStandbyPolicy(m.list(procedure))) {
@@ -199,8 +200,9 @@ func (m *Machine) isOutdated(c *candidate) bool {
 	return c.next.Scope != m.declaredScope(c.key)
 }
 
-// serviceHeldFor returns the id of the service through which e's session holds procedure, if e does not refer to that
-// service yet. Otherwise it returns "". This happens when an edit turns a pool into a service with standbys.
+// serviceHeldFor returns the id of the service in which e's session was elected for procedure, if the registration e does
+// not refer to that service yet. Otherwise it returns "". This happens when an edit turns a load-balanced service into a
+// service with standbys.
 func (m *Machine) serviceHeldFor(procedure Key, e *registry.Entry) string {
 	if e.Standing().Service != "" || m.failoverOf(procedure) == nil || procedure.IsService() {
 		return ""
@@ -208,7 +210,7 @@ func (m *Machine) serviceHeldFor(procedure Key, e *registry.Entry) string {
 	return m.electionHeldBy(e.Session, procedure).ServiceID()
 }
 
-// electionHeldBy returns the election in which a session is the holder for a procedure, or the zero value.
+// electionHeldBy returns the election that has made session the active callee of procedure, or the zero value.
 func (m *Machine) electionHeldBy(session wamp.ID, procedure Key) Key {
 	for _, t := range m.ledger.Overlapping(procedure, "") {
 		if t.Has(func(own tenure.Record) bool { return own.Session == session && own.Phase.Holds() }) {
@@ -261,7 +263,7 @@ func (m *Machine) deriveGroup(c *candidate) {
 	s.Service = wanted
 	joined := m.ensureCandidacy(key, c.entry, position)
 	joined.pool = false
-	// Move the flag to the session's record in the service's election.
+	// Move the flag Unreachable from the registration to the session's entry in the service's election.
 	if s.Unreachable {
 		s.Unreachable = false
 		joined.next.Unreachable = true
@@ -304,9 +306,9 @@ func (m *Machine) ensureCandidacy(key Key, callee *registry.Entry, position uint
 	return m.find(key, callee.Session)
 }
 
-// maintainCandidacy removes c from its service's election if its session has no procedure of the service left, or does not
-// run its pool's job. It marks c as ejected while any of its procedures is ejected. It returns false if it has changed the
-// record.
+// maintainCandidacy removes c from its service's election if its session has no procedure of the service left, or has
+// stopped running the background job of a load-balanced service. It marks c as ejected while any of its procedures is
+// ejected. It returns false if it has changed c's published state.
 func (m *Machine) maintainCandidacy(c *candidate) bool {
 	if c.next.Left {
 		return true
@@ -331,8 +333,8 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 	return false
 }
 
-// holderOf returns the elected callee of list, or nil. If the procedure follows a service, the service's holder counts only
-// if its registration in list refers to that service.
+// holderOf returns the elected callee of list, or nil. If the procedure follows a service's election, the service's active
+// instance is returned only if its registration in list refers to that service.
 func holderOf(list *registry.CalleeList) *registry.Entry {
 	holder := list.Holder()
 	if holder == nil || !list.Tenure(holder).Phase.Holds() {
@@ -341,8 +343,8 @@ func holderOf(list *registry.CalleeList) *registry.Entry {
 	return holder
 }
 
-// hasPriority reports whether c's claim goes ahead of other standbys, because c was the holder and only needs a new term, or
-// because the last holder named c as its successor.
+// hasPriority reports whether c may become active ahead of other standbys, because c was active and only needs a new term,
+// or because the last active instance named c as its successor.
 func hasPriority(c *candidate) bool {
 	return c.next.Cause == standing.Recovered || c.list.Predecessor(c.entry) != nil
 }
@@ -371,8 +373,8 @@ func (m *Machine) regroup(c *candidate) {
 	if m.isOutdated(c) || former.Term == 0 {
 		former.Horizon = max(former.Horizon, m.latestPosition(c))
 	}
-	// Evaluate the session's other merging elections in this step too. A registration cannot join a service while its
-	// session holds that service with the old scope, and would be unclaimed until then.
+	// Evaluate in this step the session's other elections that the edit merges into the same service. A registration cannot
+	// join a service while its session is active there for the old set of procedures, and would be unclaimed until then.
 	for _, t := range m.partners(c) {
 		if t.Has(func(partner tenure.Record) bool { return partner.Session == session }) {
 			m.agenda.moving = append(m.agenda.moving, seatKey{t.Election(), session})
@@ -413,10 +415,10 @@ func (m *Machine) declaredServicesOf(c *candidate) []Key {
 	return sortedKeys(targets)
 }
 
-// partners returns the other scopes that an edit merges with c's procedures into one service. Their holders and c must all
-// end their terms before the next term begins. All their jobs stop before any calls are paused, and they finish their calls
-// together. Otherwise one holder's call could wait for another holder's paused procedure, which is waiting for that call to
-// end.
+// partners returns the other sets of procedures that an edit merges with c's procedures into one service. Their active
+// instances and c must all end their terms before the next term begins. All their jobs stop before any calls are paused, and
+// they finish their calls together. Otherwise one instance's call could wait for another instance's paused procedure, which
+// is waiting for that call to end.
 func (m *Machine) partners(c *candidate) (found []*tenure.ScopeState) {
 	if !m.isOutdated(c) {
 		return nil
@@ -432,8 +434,8 @@ func (m *Machine) partners(c *candidate) (found []*tenure.ScopeState) {
 	return found
 }
 
-// awaitsPartnerRunOut reports whether the holder c keeps serving during a merge of elections, because another session's
-// holder in the merge still waits for its long calls.
+// awaitsPartnerRunOut reports whether the active instance c must keep serving until another session's long calls have ended.
+// This applies when an edit merges the procedures of both into one service.
 func (m *Machine) awaitsPartnerRunOut(c *candidate) bool {
 	if m.now.Sub(c.runOut.since) >= partnerTimeoutFactor*c.finishWithin() {
 		return false
@@ -442,14 +444,15 @@ func (m *Machine) awaitsPartnerRunOut(c *candidate) bool {
 	return slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Has(runsOut) })
 }
 
-// awaitsPartnerJob reports whether the holder c keeps serving during a merge of elections, because the job of another holder
-// in the merge has not stopped.
+// awaitsPartnerJob reports whether the active instance c must keep serving until another active instance's background job
+// has stopped. This applies when an edit merges the procedures of both into one service.
 func (m *Machine) awaitsPartnerJob(c *candidate) bool {
 	return !m.isOverdue(c) && slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Leased() })
 }
 
-// awaitsPartnerCalls reports whether the holder c keeps its term during a merge of elections, because another holder in the
-// merge has open calls and may still call c. As for other callbacks, the wait ends after half of finishWithin.
+// awaitsPartnerCalls reports whether the active instance c must keep its term because another active instance has open calls
+// and may still call c. This applies when an edit merges the procedures of both into one service. The wait ends after half
+// of finishWithin.
 func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
 	works := func(t tenure.Record) bool {
 		publishesIdle := t.Member == m.self || t.Member.Protocol.Load() >= protocol.Scopes
@@ -461,8 +464,9 @@ func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
 	return slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Has(works) })
 }
 
-// isBlockedByPartner reports whether a call handler of c waits for a procedure that another holder in the same merge was
-// elected for, but has not registered. Another callee can answer that call only when that holder's term has ended.
+// isBlockedByPartner reports whether a call handler of c waits for a procedure that another instance was elected for but has
+// not registered, while an edit merges the procedures of both into one service. Another callee can answer that call only
+// when that instance's term has ended.
 func (m *Machine) isBlockedByPartner(c *candidate) bool {
 	if !m.isOutdated(c) || !m.workOf(c).Calling {
 		return false
@@ -485,7 +489,8 @@ func (m *Machine) ElectionOf(procedure Key, session wamp.ID) Key {
 	if e != nil && e.Standing().Service != "" {
 		return m.serviceOfRecord(procedure, e)
 	}
-	// A session can still be the holder after it has unregistered, and in a pool also after a change of the declarations.
+	// A session can remain elected after it has unregistered, and in a load-balanced service also after a change of the
+	// declarations.
 	held := m.electionHeldBy(session, procedure)
 	if held != (Key{}) {
 		return held

@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The holder's router replaces the holder in the same steps, whatever the cause:
+// The holder (the active instance) is replaced by its own router, in the same steps whatever the cause:
 //
 //  1. Active: the successor must answer a ping, unless the holder is gone or succeeds itself. Long calls finish; see
 //     runout.go.
@@ -31,8 +31,8 @@ import (
 const (
 	// defaultFinishWithin applies to procedures that declare no failover.
 	defaultFinishWithin = 20 * time.Second
-	// callbacksAfter is how long a handover waits before it assumes that the holder's open calls are blocked on a call back
-	// into the holder. Most handovers have ended by then.
+	// callbacksAfter is how long a handover waits before it assumes that the active instance's open calls are blocked on a
+	// call back into that instance. Most handovers have ended by then.
 	callbacksAfter = 250 * time.Millisecond
 	// maxSuccessors is how many standbys a handover tries at a time.
 	maxSuccessors = 8
@@ -42,16 +42,16 @@ const (
 
 // handoverPlan describes a handover that is due: its successor and its cause.
 type handoverPlan struct {
-	// to is the successor, or nil. regroups is true if the holder succeeds itself, in a new term.
+	// to is the successor, or nil. regroups is true if the active instance succeeds itself, in a new term.
 	to       *registry.Entry
 	regroups bool
 	cause    standing.Cause
-	// planned is true if the holder could go on serving. The successor must then answer a ping first.
+	// planned is true if the active instance could go on serving. The successor must then answer a ping first.
 	planned bool
 }
 
-// advanceHolder ends the term of a holder that has lost its majority. Otherwise it advances a due handover by at most one
-// phase, or returns the holder to phase Active if no handover may proceed.
+// advanceHolder ends the term of the active instance c if a majority of the routers no longer votes for it. Otherwise it
+// advances a due handover by at most one phase, or returns c to phase Active if no handover may proceed.
 func (m *Machine) advanceHolder(c *candidate) {
 	m.deriveCutOff(c)
 	if !m.ledger.KeepsMajority(c.id()) && !c.next.Left && c.phase != Finishing {
@@ -92,8 +92,8 @@ func (m *Machine) advanceHolder(c *candidate) {
 	}
 }
 
-// noteDue starts or ends the holder's wait for its long calls, depending on whether a handover is due. If none is due, it
-// clears the causes of the last handover, and a pending Leave stops waiting for this election.
+// noteDue starts or ends the wait for the long calls of the active instance c, depending on whether a handover is due. If
+// none is due, it clears the causes of the last handover, and a pending Leave stops waiting for this election.
 func (m *Machine) noteDue(c *candidate, next handoverPlan, due bool) {
 	if due && canRunOut(c, next) {
 		m.joinRunOut(c, next)
@@ -109,7 +109,8 @@ func (m *Machine) noteDue(c *candidate, next handoverPlan, due bool) {
 	}
 }
 
-// complete performs the last step of a handover: the holder c names its successor, claims a new term, or becomes a standby.
+// complete performs the last step of a handover: the active instance c names its successor, claims a new term, or becomes a
+// standby.
 func (m *Machine) complete(c *candidate, next handoverPlan) {
 	m.endCalls(c)
 	switch {
@@ -134,7 +135,7 @@ func (m *Machine) complete(c *candidate, next handoverPlan) {
 	}
 }
 
-// dueHandover returns the handover that is due for the holder c, and reports whether there is one.
+// dueHandover returns the handover that is due for the active instance c, and reports whether there is one.
 func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 	s := &c.next
 	if m.isOutdated(c) || c.outlastsElection() { // no successor is chosen, since the standbys are leaving this election
@@ -151,13 +152,14 @@ func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 		return handoverPlan{cause: CauseOfLeaving(c.entry)}, true
 	case c.ineligible.barred, c.ineligible.drained && m.drainsAll(c):
 		return handoverPlan{cause: standing.InstanceDrained}, true
-	// A holder without a term claims one, unless it is only waiting to hand over for a switchover or drain.
+	// A callee that is active without having been elected claims a term, unless it is only waiting to hand over for a
+	// switchover or drain.
 	case s.Term == 0:
 		return handoverPlan{regroups: true}, !s.Switching && !c.ineligible.drained
 	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.ListsPending:
-		// Another callee was active in a larger term on the other side of a split, so fencing would reject c's term for
-		// ever. c claims a new term, but not while a router's list is pending: the list may show the other callee as a
-		// holder, which would then stay active.
+		// Another callee was active in a larger term on the other side of a partition, so fencing would reject c's term for
+		// ever. c claims a new term, but not while a router has yet to send its registrations: they may show that the other
+		// callee is still active, and it would then stay so.
 		return handoverPlan{regroups: true, cause: standing.Recovered}, true
 	}
 	return handoverPlan{regroups: true}, c.declared == nil && m.ownLease(c) != nil
@@ -175,8 +177,8 @@ func (m *Machine) drainsAll(c *candidate) bool {
 	}) == nil
 }
 
-// successor returns a handover to the best standby that should replace the holder c, skipping standbys known to be unable to
-// take over. It returns the zero value if there is none.
+// successor returns a handover to the best standby that should replace the active instance c, skipping standbys known to be
+// unable to take over. It returns the zero value if there is none.
 func (m *Machine) successor(c *candidate) handoverPlan {
 	if c.next.Away && c.switchover == nil && m.hasReturned(c) {
 		return handoverPlan{to: returningEntry(c), cause: standing.Returned}
@@ -205,8 +207,8 @@ func (m *Machine) successor(c *candidate) handoverPlan {
 	return handoverPlan{}
 }
 
-// choose returns the standby that should replace the holder c according to succession.Choose, or nil, and the reason. It
-// ignores the standbys in except.
+// choose returns the standby that should replace the active instance c according to succession.Choose, or nil, and the
+// reason. It ignores the standbys in except.
 func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
 	s := &c.next
 	active := &succession.Active{
@@ -226,7 +228,7 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 			}
 			standby := instanceOf(e, i)
 			standby.Requested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
-			standby.Settled = standby.Settled && c.declared != nil // no failback without a declaration: the holder's own rank is unknown
+			standby.Settled = standby.Settled && c.declared != nil // no failback without a declaration: c may be preferred too
 			standby.Supersedes = m.supersedes(c, e)
 			if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
 				covered := m.coverageOf(c.election, e)
@@ -286,7 +288,7 @@ func CauseOfLeaving(e *registry.Entry) standing.Cause {
 	return standing.CalleeLeft
 }
 
-// whyUnfit returns why a standby must not be the successor of a holder, or "". It keeps pinging the standby.
+// whyUnfit returns why standby must not replace the active instance c, or "". It keeps pinging the standby.
 func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason succession.Reason) string {
 	forced := c.switchover != nil && c.switchover.force
 	repairs := reason == succession.Healthier && m.hasEjectedProcedure(c, standby)
@@ -316,8 +318,8 @@ func (m *Machine) noteUnfit(c *candidate, next handoverPlan, why string, best bo
 	}
 }
 
-// mayProceed reports whether the successor's health and the holder's long calls allow the handover next to begin or
-// continue.
+// mayProceed reports whether the successor's health and the long calls of the active instance c allow the handover next to
+// begin or continue.
 func (m *Machine) mayProceed(c *candidate, next handoverPlan) bool {
 	switch {
 	case !next.planned, c.reregistered:
@@ -347,13 +349,13 @@ func (m *Machine) mayPause(c *candidate, next handoverPlan) bool {
 	return true
 }
 
-// awaitsJob reports whether the handover must wait for the holder c to release its lease. If c is unreachable or
-// disconnected, the successor's claim waits for the lease to expire instead.
+// awaitsJob reports whether the handover must wait for the active instance c to release the lease of its background job. If
+// c is unreachable or disconnected, the successor waits for the lease to expire instead.
 func (m *Machine) awaitsJob(c *candidate) bool {
 	return m.ownLease(c) != nil && !c.next.Unreachable && m.sessionOpen(c.entry.Session)
 }
 
-// mayComplete reports whether the holder c, in phase Finishing, may end its term.
+// mayComplete reports whether the active instance c, which is finishing its calls for a handover, may end its term.
 func (m *Machine) mayComplete(c *candidate, next handoverPlan) bool {
 	switch {
 	case m.awaitsJob(c), next.cause != standing.Switchover && m.awaitsReturn(c):
@@ -364,7 +366,8 @@ func (m *Machine) mayComplete(c *candidate, next handoverPlan) bool {
 	return m.hasFinished(c, next) && (!next.regroups || !m.awaitsPartnerCalls(c))
 }
 
-// hasFinished reports whether the open calls of a holder have ended, or need no longer be waited for.
+// hasFinished reports whether the open calls of the active instance c have ended, or the handover need no longer wait for
+// them.
 func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
 	session := c.entry.Session
 	if (c.next.Left && !m.sessionOpen(session)) || (next.regroups && m.table.Flaw.Is(flaw.RegroupAtOnce)) {
@@ -378,7 +381,7 @@ func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
 	case own.Awaited && all.Calling && m.needsSuccessor(c, next, own):
 		return true
 	case next.regroups:
-	case !c.list.Exclusive && (c.next.Unreachable || next.cause == standing.Ejected): // do not wait: a failed holder's calls may never end
+	case !c.list.Exclusive && (c.next.Unreachable || next.cause == standing.Ejected): // do not wait: a failed callee's calls may never end
 		return true
 	case next.cause == standing.Switchover:
 		return c.switchover.force && !m.now.Before(c.switchover.deadline)
@@ -393,13 +396,13 @@ func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
 	return true
 }
 
-// needsSuccessor reports whether a holder that has called its own service can get the answer only from its successor,
-// because the holder has no registration of that procedure.
+// needsSuccessor reports whether the active instance c has called its own service and can get the answer only from its
+// successor, because c has not registered that procedure.
 func (m *Machine) needsSuccessor(c *candidate, next handoverPlan, work contract.Work) bool {
 	if c.next.Left {
 		return !c.next.Away && slices.ContainsFunc(work.Waiting, func(uri string) bool {
 			list := m.list(Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri})
-			return len(list.Entries) == 0 || !list.Open() // the callees of a pool answer without a holder
+			return len(list.Entries) == 0 || !list.Open() // load-balanced callees answer without being elected
 		})
 	}
 	if next.to == nil {
@@ -413,8 +416,8 @@ func (m *Machine) needsSuccessor(c *candidate, next handoverPlan, work contract.
 	})
 }
 
-// waitsFor reports whether a call handler of the holder c is blocked on a call that only its successor standby can answer.
-// standby may be nil.
+// waitsFor reports whether a call handler of the active instance c is blocked on a call that only its successor standby can
+// answer. standby may be nil.
 func (m *Machine) waitsFor(c *candidate, standby *registry.Entry) bool {
 	own := m.workOf(c)
 	return own.Awaited && own.Calling && m.needsSuccessor(c, handoverPlan{to: standby}, own)
@@ -498,7 +501,7 @@ func (m *Machine) workOfSession(c *candidate) sessionWork {
 	return all
 }
 
-// setCallbacks sets whether a candidate gets calls of other services while it is finishing.
+// setCallbacks sets whether c still gets calls from other services while a handover holds back its other calls.
 func (m *Machine) setCallbacks(c *candidate, gets bool) {
 	c.next.Callbacks = gets
 	s := m.session(c.entry.Session)
@@ -509,10 +512,10 @@ func (m *Machine) setCallbacks(c *candidate, gets bool) {
 	}
 }
 
-// needsCallbacks reports whether the holder c, in phase Finishing, should accept calls from other services, because its open
-// calls may be waiting for them. WAMP does not say which call caused another, so unrelated calls get through as well. To
-// limit them, an election whose own calls are blocked accepts callbacks later, and none are accepted in the second half of
-// the timeout.
+// needsCallbacks reports whether the active instance c, while it finishes its calls for a handover, should accept calls from
+// other services, because its open calls may be waiting for them. WAMP does not say which call caused another, so unrelated
+// calls get through as well. To limit them, an election whose own calls are blocked accepts callbacks later, and none are
+// accepted in the second half of the timeout.
 func (m *Machine) needsCallbacks(c *candidate) bool {
 	waited := m.now.Sub(c.phaseSince)
 	limit := c.finishWithin()
@@ -525,7 +528,7 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	if r != nil {
 		opensAt = min(limit, longcalls.MaxFullPause) / 8
 	}
-	if r != nil && !r.pausesAll { // after MaxFullPause, the holder returns to phase Active anyway
+	if r != nil && !r.pausesAll { // after MaxFullPause, c returns to phase Active anyway
 		closesAt = min(closesAt, longcalls.MaxFullPause)
 	}
 	if c.next.Left || waited < callbacksAfter || waited >= closesAt {

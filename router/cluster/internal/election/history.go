@@ -9,44 +9,49 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Each router derives the history of a service from the records that it sees; nothing of it is sent. A router that has
-// just started knows only the manifest and the present holder, and so finds fewer reasons to replace that holder.
+// Each router derives the history of a service from the registrations that it sees; the history is never sent. A router that
+// has just started knows only the manifest and the currently active instance, and so finds fewer reasons to replace that
+// instance.
 
 const (
-	// lostMemory is how long the procedures of an earlier holder are still expected of the service. It exceeds the longest
-	// back-off of a crashing container. After that, an instance with such a procedure is more likely an outdated release
-	// than a repair.
+	// lostMemory is how long the procedures of a previously active instance are still expected of the service. It exceeds
+	// the longest back-off of a crashing container. After that, an instance with such a procedure is more likely an outdated
+	// release than a repair.
 	lostMemory = 10 * time.Minute
-	// probationTime is how long a standby must have had more procedures than the holder before it takes over. It is less
-	// than the default of the setting hold, so that a call of a new procedure is still waiting then.
+	// probationTime is how long a standby must have had more procedures than the active instance before it takes over. It is
+	// less than the default time for which calls wait for a callee (hold), so that a call of a new procedure is still
+	// waiting then.
 	probationTime = 5 * time.Second
 	// probationFactor multiplies probationTime for each successor that has failed, up to maxProbationTime.
 	probationFactor  = 4
 	maxProbationTime = 15 * time.Minute
-	// trialTime is the period after a take-over in which a failure of the new holder increases the back-off for its release.
+	// trialTime is the period after a take-over in which a failure of the new active instance increases the back-off for its
+	// application release.
 	trialTime = 5 * time.Minute
-	// failureMemory is how long the early failure of a new holder is remembered.
+	// failureMemory is how long the router remembers that an instance failed soon after it became active.
 	failureMemory = 2 * maxProbationTime
 )
 
-// serviceHistory records which procedures the current and earlier holders of a service have served.
+// serviceHistory records which procedures the currently and previously active instances of a service have served.
 type serviceHistory struct {
-	// holder is the session of the latest holder, and heldSince is when it took over. ended is true if its registration has
-	// ended.
+	// holder is the session of the most recently active instance, and heldSince is when it took over. ended is true if its
+	// registration has ended.
 	holder    wamp.ID
 	heldSince time.Time
 	ended     bool
-	// served holds the procedures of the latest holder. servedVersion is incremented with each change of served.
+	// served holds the procedures of the service's most recently active instance. servedVersion is incremented with each
+	// change of served.
 	served        map[Key]struct{}
 	servedVersion uint64
-	// unregistered lists the procedures that the holder has just unregistered, oldest first. They stay in served for
-	// registerPause, because an instance that stops unregisters its procedures one by one.
+	// unregistered lists the procedures that the active instance has just unregistered, oldest first. They stay in served
+	// for registerPause, because an instance that stops unregisters its procedures one by one.
 	unregistered []unregistration
-	// earlier maps each procedure of earlier holders to the time when its last holder was replaced. It is empty if complete
-	// is set.
+	// earlier maps each procedure of previously active instances to the time when the last instance that served it was
+	// replaced. It is empty if complete is set.
 	earlier map[Key]time.Time
-	// complete is true if the holder has at some time served all procedures in the manifest and in earlier. It is cleared
-	// when another instance becomes the holder, and when an edit moves procedures here from another service.
+	// complete is true if the active instance has at some time served all procedures of the manifest and of its
+	// predecessors. It is cleared when another instance becomes active, and when an edit moves procedures here from another
+	// service.
 	complete bool
 	trial    releaseTrial
 }
@@ -57,14 +62,14 @@ type unregistration struct {
 }
 
 // releaseTrial counts the failures of the application release that last took over because it had more procedures. Instance
-// names change, so the release's instances are recognized by one procedure that the replaced holder lacked.
+// names change, so the release's instances are recognized by one procedure that the replaced instance lacked.
 type releaseTrial struct {
 	procedure Key
 	failures  int
 	failedAt  time.Time
 }
 
-// hasFailed reports whether an instance of the release has recently failed soon after it became the holder.
+// hasFailed reports whether an instance of the application release has recently failed soon after it became active.
 func (t *releaseTrial) hasFailed(now time.Time) bool {
 	return t.failures > 0 && now.Sub(t.failedAt) < failureMemory
 }
@@ -78,7 +83,8 @@ func (t *releaseTrial) probationTime() time.Duration {
 	return min(wait, maxProbationTime)
 }
 
-// noteHolder updates a service's history when a candidate's record changes from old to next. Either may be nil.
+// noteHolder updates the history of a service's active instances when a candidate's entry changes from old to next. Either
+// may be nil.
 func (m *Machine) noteHolder(el *election, list *registry.CalleeList, old, next *registry.Entry) {
 	m.noteHolderRole(el.key)
 	if m.isPool(el.key) {
@@ -94,8 +100,8 @@ func (m *Machine) noteHolder(el *election, list *registry.CalleeList, old, next 
 	}
 }
 
-// noteHolderChanged updates a service's history if the change from old to next means that the latest holder has left or
-// failed.
+// noteHolderChanged updates a service's history if the change from old to next means that the most recently active instance
+// has left or failed.
 func (m *Machine) noteHolderChanged(el *election, old, next *registry.Entry) {
 	h := &el.history
 	if next == nil || next.Left() {
@@ -121,14 +127,14 @@ func (m *Machine) noteHolderChanged(el *election, old, next *registry.Entry) {
 
 func isFailing(e *registry.Entry) bool { return e.Unreachable() || e.EjectedUntil != 0 }
 
-// noteNewHolder records holder as the service's latest holder, together with its procedures.
+// noteNewHolder records holder as the service's most recently active instance, together with its procedures.
 func (m *Machine) noteNewHolder(el *election, list *registry.CalleeList, holder *registry.Entry) {
 	h := &el.history
 	m.forgetUnregistered(el)
 	own := m.rosters[el.key][holder.Session]
 	cause := holder.Standing().Cause
 	replaced := list.Find(func(e *registry.Entry) bool { return e.Session == h.holder && !e.Left() })
-	// The procedures of a holder that was replaced while healthy are not expected of its successor, or the two would
+	// The procedures of an instance that was replaced while healthy are not expected of its successor, or the two would
 	// alternate.
 	if cause == standing.Registered && replaced != nil {
 		h.beginTrial(own)
@@ -179,8 +185,8 @@ func (m *Machine) regroupHistories() {
 	}
 }
 
-// newHistoryOf returns the history of the service that now declares procedure, and whether that service has a holder. It
-// returns nil if no service other than former declares the procedure.
+// newHistoryOf returns the history of the service that now declares procedure, and whether that service has an active
+// instance. It returns nil if no service other than former declares the procedure.
 func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, held bool) {
 	key, s := m.declaredIn(procedure)
 	if s == nil || key == former {
@@ -189,8 +195,8 @@ func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, 
 	return &m.election(key).history, m.list(key).Holder() != nil
 }
 
-// addEarlier records that another service's holder served procedure until at, so that it is now expected of this service's
-// holder.
+// addEarlier records that another service served procedure until at, so that this service's active instance is now expected
+// to serve it.
 func (h *serviceHistory) addEarlier(procedure Key, at time.Time) {
 	if h.earlier == nil {
 		h.earlier = map[Key]time.Time{}
@@ -199,7 +205,8 @@ func (h *serviceHistory) addEarlier(procedure Key, at time.Time) {
 	h.complete = false
 }
 
-// rememberServed adds the latest holder's procedures to h.earlier.
+// rememberServed adds the procedures of the most recently active instance to h.earlier, so that they are expected of its
+// successors.
 func (h *serviceHistory) rememberServed(now time.Time) {
 	h.forgetEarlier(now)
 	if h.earlier == nil {
@@ -210,13 +217,13 @@ func (h *serviceHistory) rememberServed(now time.Time) {
 	}
 }
 
-// forgetEarlier removes the procedures that no holder has had for lostMemory.
+// forgetEarlier stops expecting the procedures that no active instance has served for earlierProcedureTTL.
 func (h *serviceHistory) forgetEarlier(now time.Time) {
 	maps.DeleteFunc(h.earlier, func(_ Key, at time.Time) bool { return now.Sub(at) >= lostMemory })
 }
 
-// beginTrial starts counting the failures of successor's release, when successor replaces a healthy holder. If that release
-// is already being tracked, its count is kept.
+// beginTrial starts counting the failures of successor's application release, when successor replaces a healthy active
+// instance. If that release is already being tracked, its count is kept.
 func (h *serviceHistory) beginTrial(successor *roster) {
 	_, served := h.served[h.trial.procedure]
 	if successor == nil || (successor.has(h.trial.procedure) && !served) {
@@ -232,7 +239,8 @@ func (h *serviceHistory) beginTrial(successor *roster) {
 	h.trial = releaseTrial{procedure: first}
 }
 
-// noteServed updates a service's history when its holder registers or unregisters a procedure. It ignores other sessions.
+// noteServed updates a service's history when its active instance registers or unregisters a procedure. It ignores other
+// sessions.
 func (m *Machine) noteServed(service, procedure Key, session wamp.ID, registered bool) {
 	el := m.elections[service]
 	if el == nil || el.history.holder != session || el.history.ended {
@@ -250,8 +258,8 @@ func (m *Machine) noteServed(service, procedure Key, session wamp.ID, registered
 	}
 }
 
-// forgetUnregistered removes from the history the procedures that the holder unregistered at least registerPause ago, unless
-// the holder has ended.
+// forgetUnregistered removes from the history the procedures that the active instance unregistered at least registerPause
+// ago, unless that instance has ended.
 func (m *Machine) forgetUnregistered(el *election) {
 	h := &el.history
 	own := m.rosters[el.key][h.holder]
@@ -265,7 +273,7 @@ func (m *Machine) forgetUnregistered(el *election) {
 	}
 }
 
-// countServed returns how many of the required procedures of a session the latest holder has served.
+// countServed returns how many of session's required procedures the most recently active instance has served.
 func (h *serviceHistory) countServed(session wamp.ID, r *roster) int {
 	if session == h.holder && !h.ended {
 		return r.required

@@ -13,7 +13,7 @@ import (
 // a worker publishes the same Identity for all its procedures, based on its instance name or else on its session id. Older
 // routers read that field too, and choose the same worker.
 
-// sharesKeys reports whether a candidate is a worker of a service's procedure that selects by key.
+// sharesKeys reports whether c is a callee of a service's procedure whose calls are distributed among the callees by a key.
 func (m *Machine) sharesKeys(c *candidate) bool {
 	if c.key.IsService() || !c.list.Open() {
 		return false

@@ -13,7 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file handles the lease requests of callees. Package tenure decides whether a callee may have the lease.
+// This file handles the requests of callees for the lease, the time-limited permission to run a service's background job.
+// Package tenure decides whether a callee may have the lease.
 
 const (
 	// defaultLeaseDuration applies where the declaration has none.
@@ -59,8 +60,8 @@ type leaseState struct {
 	// lastGrants maps each running job to the last answer that it was sent. A job is identified by the procedure in its
 	// requests. After a merge of services, a callee can have several jobs in one election, which share the lease.
 	lastGrants map[Key]Grant
-	// endsAt is the latest time at which the last renewal expires at the callee. It is reset when watchExpiry has acted on
-	// it. A request that waits while the holder has no majority extends endsAt like a renewal.
+	// endsAt is the latest time at which the last lease renewal expires at the callee. It is reset when watchExpiry has
+	// acted on it. A request that waits for the callee to regain a majority of the votes extends endsAt like a renewal.
 	endsAt time.Time
 	// duration is the lease duration of the last renewal.
 	duration time.Duration
@@ -93,8 +94,8 @@ func (m *Machine) refuse(r LeaseRequest, done func(Grant), uri, format string, a
 	m.Out.Grants = append(m.Out.Grants, Answer{Request: r, Grant: refusal, Done: done})
 }
 
-// leaseCandidate returns the candidate that serves the lease request r, or nil. In a pool, an instance becomes a candidate
-// by its first request, so a pool without a job has no election.
+// leaseCandidate returns the election candidate that the lease request r belongs to, or nil. An instance of a load-balanced
+// service becomes a candidate by its first request, so such a service has no election unless it has a background job.
 func (m *Machine) leaseCandidate(r LeaseRequest) *candidate {
 	if r.Procedure.IsService() {
 		return nil
@@ -107,8 +108,9 @@ func (m *Machine) leaseCandidate(r LeaseRequest) *candidate {
 	return m.find(m.ElectionOf(r.Procedure, r.Session), r.Session)
 }
 
-// Lease takes or renews the lease if the session is the holder. The request is answered once, in Out. Two answers in a row
-// that both report the lease as held have the same term, unless the callee has released the lease between them.
+// Lease takes or renews the lease for a background job if r's session is the elected instance. The request is answered once,
+// in Out. Two answers in a row that both report the lease as held have the same term, unless the callee has released the
+// lease between them.
 func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 	c := m.leaseCandidate(r)
 	switch {
@@ -152,8 +154,8 @@ func (m *Machine) hasLeasePriority(key Key, session wamp.ID, s *seat) bool {
 	return s.phase == Active || (s.phase.holds() && m.hasLease(key, session))
 }
 
-// deriveHolder evaluates a holder at once, bypassing the work queue, until its record is up to date and its lease requests
-// are served. So a change of many other services cannot make the holder lose its lease.
+// deriveHolder evaluates an active instance at once, bypassing the work queue, until its published state is up to date and
+// its lease requests are served. So a change of many other services cannot make the instance lose its lease.
 func (m *Machine) deriveHolder(key Key, session wamp.ID) {
 	const maxChanges = 4
 	c := m.lookUp(key, session)
@@ -235,7 +237,7 @@ func (m *Machine) Retire(id wamp.ID) (leased bool) {
 	return false
 }
 
-// mustStop reports whether the job of a holder is asked to stop.
+// mustStop reports whether the active instance c is asked to stop its background job.
 func (m *Machine) mustStop(c *candidate) bool {
 	return c.phase != Active || c.next.Left || m.sessions[c.entry.Session].retiring
 }
@@ -331,8 +333,8 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 	if !c.lastGrants[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
 		return grant, true
 	}
-	// While the holder waits to regain its majority, delay the answer. A refusal would stop the job, although its lease may
-	// last long enough.
+	// While c waits to regain a majority of the votes, delay the answer. A refusal would stop the job, although its lease
+	// may last long enough.
 	if m.ledger.Suspended(c.id()) && m.mayRunJob(c, r.Procedure) {
 		if r.renewal == (tenure.Renewal{}) {
 			c.endsAt = m.now.Add(r.duration) // the callee has asked, so the end of its last renewal is no sign that it hangs
@@ -380,8 +382,8 @@ func (m *Machine) onLeaseAck(from *registry.Member, ack *LeaseAck) {
 	}
 }
 
-// watchExpiry pings the holder c shortly before its lease expires, if there is a standby. If c has not answered by the
-// expiry, its session is closed. Otherwise the standby would wait for failover.unresponsiveAfter.
+// watchExpiry pings the active instance c shortly before its lease expires, if there is a standby. If c has not answered by
+// the expiry, its session is closed. Otherwise the standby would wait for failover.unresponsiveAfter.
 func (m *Machine) watchExpiry(c *candidate) {
 	if c.endsAt.IsZero() || m.ownLease(c) == nil || c.phase == Standby || c.phase == HandedOver {
 		return

@@ -15,8 +15,8 @@ type announcedLeave struct {
 	done      func()
 }
 
-// Leave hands over every election that the local session id holds, where a successor exists. Afterwards done is added to
-// Out.Callbacks. Leave returns false, and does nothing, if an earlier Leave of the session is still in progress.
+// Leave starts a handover in every election in which the local session id is active and has a successor. Afterwards done is
+// added to Out.Callbacks. Leave returns false, and does nothing, if an earlier Leave of the session is still in progress.
 func (m *Machine) Leave(id wamp.ID, done func()) bool {
 	s := m.session(id)
 	if s.departure != nil && s.departure.done != nil {
@@ -39,13 +39,13 @@ func (m *Machine) isLeaving(id wamp.ID) bool {
 	return s != nil && s.departure != nil
 }
 
-// yieldsToLeave reports whether a holder is replaced because its session is leaving. With the policy single, a standby can
-// register the procedures only after the holder has unregistered them.
+// yieldsToLeave reports whether the active instance c is replaced because it has announced that it will stop. With the
+// policy single, a standby can register the procedures only after c has unregistered them.
 func (m *Machine) yieldsToLeave(c *candidate) bool {
 	return m.isLeaving(c.entry.Session) && c.declared != nil && m.table.Declaration(c.key).Invoke != registry.Single
 }
 
-// isLeavingStandby reports whether c must not become the holder, because its session is leaving.
+// isLeavingStandby reports whether the standby c must not become active, because it has announced that it will stop.
 func (m *Machine) isLeavingStandby(c *candidate) bool {
 	return m.yieldsToLeave(c) && !c.phase.holds() && c.next.Service == "" && !c.list.Open() && c.list.Held
 }

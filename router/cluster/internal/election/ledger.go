@@ -63,7 +63,8 @@ func (h ledgerHost) LeaseChanged(election Key) {
 // id returns the key that identifies c in the tenure.Ledger.
 func (c *candidate) id() tenure.Seat { return tenure.Seat{Election: c.key, Session: c.entry.Session} }
 
-// noteTenure passes a change of a record to the ledger. Either entry may be nil. list is from before the change.
+// noteTenure reports the change of a candidate from old to next to the ledger of votes, terms and leases. Either entry may
+// be nil. list is from before the change.
 func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next *registry.Entry) {
 	isTenured := func(e *registry.Entry) bool { return e != nil && e.Standing().Phase != standing.Standby }
 	switch {
@@ -85,7 +86,7 @@ func (m *Machine) scopeStateOf(election Key, e *registry.Entry) *tenure.ScopeSta
 	return t
 }
 
-// waitFor schedules c to be evaluated again when a tenure in t changes or t's lease ends.
+// waitFor schedules c to be evaluated again when a claim or term for the set of procedures t changes, or t's lease ends.
 func waitFor(t *tenure.ScopeState, c *candidate) { t.Await(c.id()) }
 
 // Votes returns the binding votes for the local candidate e, and the number of routers of which they must be a majority.
@@ -104,7 +105,7 @@ func (m *Machine) hasLease(election Key, session wamp.ID) bool {
 	return t != nil && lessee == session
 }
 
-// ownLease returns the scope of the lease that c holds, or nil if c holds no lease.
+// ownLease returns the set of procedures that c's lease covers, or nil if c holds no lease.
 func (m *Machine) ownLease(c *candidate) *tenure.ScopeState {
 	lessee, t := m.ledger.LeaseOf(c.key)
 	if lessee != c.entry.Session {

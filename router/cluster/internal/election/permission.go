@@ -10,8 +10,8 @@ import (
 )
 
 // Permissions affect an election in two ways. A candidate whose role may not register all required procedures of its service
-// is barred: it never becomes the holder. A holder whose registration was revoked for lack of permission gets no lease, but
-// keeps getting the calls of its other procedures until a standby has more procedures.
+// is barred: it never becomes active. An active instance whose registration was revoked for lack of permission gets no
+// lease, but keeps getting the calls of its other procedures until a standby has more procedures.
 
 // permission holds the restrictions on a local candidate that follow from its session's role.
 type permission struct {
@@ -20,11 +20,11 @@ type permission struct {
 	revokeAt time.Time
 }
 
-// bar names the required procedures that a candidate's role may not register, which keeps the candidate from becoming the
-// holder. Either field may be zero.
+// bar names the required procedures that a candidate's role may not register, which keeps the candidate from becoming
+// active. Either field may be zero.
 type bar struct {
-	// declared is a forbidden procedure that the manifest lists, or a pattern of the service that the realm grants to
-	// another role. comparePermissions recomputes it each time.
+	// declared is a procedure in the manifest that the candidate's role may not register, or a pattern of the service that
+	// the realm grants to another role. comparePermissions recomputes it each time.
 	declared Key
 	// registered is a forbidden procedure that an instance of another role has registered. It stays set after that
 	// registration ends, so that the less privileged role does not take over while that instance restarts. It is cleared
@@ -33,7 +33,8 @@ type bar struct {
 	registered Key
 }
 
-// procedure returns one of the forbidden procedures, or the zero value if the candidate is not barred.
+// procedure returns a required procedure that the candidate's role may not register, or the zero value if no missing
+// permission keeps the candidate from becoming active.
 func (b bar) procedure() Key { return cmp.Or(b.registered, b.declared) }
 
 // roleOf returns the role of a session, or "" if the session is not listed.
@@ -45,7 +46,7 @@ func (m *Machine) roleOf(session wamp.ID) string {
 	return info.AuthRole
 }
 
-// noteHolderRole remembers the role of the holder of a service, if there is one.
+// noteHolderRole remembers the role of a service's active instance, if there is one.
 func (m *Machine) noteHolderRole(service Key) {
 	s := m.declared[service]
 	holder := m.list(service).Holder()
@@ -64,10 +65,10 @@ func (m *Machine) noteRole(service Key, session wamp.ID) {
 	}
 }
 
-// comparePermissions recomputes which local candidates must not become the holder, because their role may not register all
+// comparePermissions recomputes which local candidates must not become active, because their role may not register all
 // required procedures of the service.
 func (m *Machine) comparePermissions(el *election) {
-	m.noteHolderRole(el.key) // the holder's session, with its role, can become known later than its record
+	m.noteHolderRole(el.key) // the active instance's role can arrive later than its registration
 	unrestricted := map[string]bool{}
 	for _, session := range slices.Sorted(maps.Keys(el.seats)) {
 		s := el.seats[session]
@@ -116,8 +117,8 @@ func (m *Machine) roleCovers(role string, s *service) bool {
 	return !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids)
 }
 
-// MissingPermissions returns the required procedures and patterns of service that role may not register. A role with these
-// permissions is never barred from becoming the holder.
+// MissingPermissions returns the required procedures and patterns of service that role may not register. With these
+// permissions, the role never keeps an instance from becoming active.
 func (m *Machine) MissingPermissions(service Key, role string) []Key {
 	s := m.declared[service]
 	if s == nil || m.rules == nil {
@@ -163,7 +164,7 @@ func (m *Machine) firstForbidden(session wamp.ID, procedures []Key) Key {
 	return procedures[at]
 }
 
-// findDeclaredBar returns a required procedure or pattern in the manifest of s that keeps session from becoming the holder,
+// findDeclaredBar returns a required procedure or pattern in the manifest of s that keeps session from becoming active,
 // because its role may not register it. It returns the zero value if there is none.
 func (m *Machine) findDeclaredBar(s *service, session wamp.ID) Key {
 	if m.isOnlyProvider(s, m.roleOf(session)) {
@@ -172,8 +173,8 @@ func (m *Machine) findDeclaredBar(s *service, session wamp.ID) Key {
 	return m.firstForbidden(session, slices.Concat(s.listed, m.patternsOfOthers(s, session)))
 }
 
-// isOnlyProvider reports whether role is the role of the latest holder of s, and no instance has had a role that may
-// register the whole service. Barring role would then leave the service without an active instance.
+// isOnlyProvider reports whether role is the role of the most recently active instance of s, and no instance has had a role
+// that may register the whole service. Excluding role would then leave the service without an active instance.
 func (m *Machine) isOnlyProvider(s *service, role string) bool {
 	covers := func(used string) bool { return m.roleCovers(used, s) }
 	return role == s.holderRole && !slices.ContainsFunc(slices.Collect(maps.Keys(s.roles)), covers)

@@ -14,10 +14,10 @@ type Phase uint8
 const (
 	Standby    Phase = iota
 	Claiming         // the candidate's router collects votes for a new term
-	Active           // the holder gets the calls, and may take the lease
-	Stopping         // the holder's job is asked to stop; calls are still delivered
-	Finishing        // the holder finishes its open calls; new calls wait
-	HandedOver       // the former holder waits until its named successor is active
+	Active           // the elected instance gets the calls, and may take the lease
+	Stopping         // its background job is asked to stop; calls are still delivered
+	Finishing        // the instance finishes its open calls; new calls wait
+	HandedOver       // the replaced instance waits until its successor is active
 )
 
 // phaseRule holds the properties of a phase and its legal transitions.
@@ -45,7 +45,7 @@ var phases = [...]phaseRule{
 
 func (p Phase) String() string { return phases[p].name }
 
-// holds reports whether a candidate in this phase is the holder of its election.
+// holds reports whether a candidate in this phase is the active instance, including during its handover.
 func (p Phase) holds() bool { return phases[p].published.Holds() }
 
 // enter is the only function that changes the phase of a candidate.

@@ -6,24 +6,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// The holder of a pool is elected only to run the job. When a job fails, the client libraries release the lease, and request
-// it again with exponential back-off. So a holder that has stopped requesting the lease is removed from the election, and is
-// last in line when it requests the lease again.
+// In a pool (a load-balanced service), an instance is elected only to run the background job. When a job fails, the client
+// libraries release the lease, and request it again with exponential back-off. So an elected instance that has stopped
+// requesting the lease is removed from the election, and is last in line when it requests the lease again.
 
-// jobPause is how long the holder of a pool may be without the lease between two runs of its job. It exceeds the pause after
-// which the client libraries restart a job that has returned.
+// jobPause is how long the elected instance of a load-balanced service may be without the lease between two runs of its
+// background job. It exceeds the pause after which the client libraries restart a job that has returned.
 const jobPause = 1500 * time.Millisecond
 
-// poolJob tracks whether the worker that was elected to run a pool's job is actually running it.
+// poolJob tracks whether the instance elected to run the background job of a load-balanced service is actually running it.
 type poolJob struct {
-	// term is the last term in which the holder was seen with the lease.
+	// term is the last term in which the elected instance was seen with the lease.
 	term uint64
-	// idleSince is since when the holder has had neither the lease nor a request for it, or zero.
+	// idleSince is since when the elected instance has neither held nor requested the lease, or zero.
 	idleSince time.Time
 }
 
-// hasAbandonedJob reports whether c, the holder of a pool, has neither held nor requested the lease for too long, while
-// another candidate could run the job.
+// hasAbandonedJob reports whether c, elected to run the background job of a load-balanced service, has neither held nor
+// requested the lease for too long, while another candidate could run the job.
 func (m *Machine) hasAbandonedJob(c *candidate) bool {
 	job := &c.poolJob
 	if m.ownLease(c) != nil {
@@ -47,8 +47,8 @@ func (m *Machine) hasAbandonedJob(c *candidate) bool {
 	return c.list.Best(func(e *registry.Entry) bool { return e != c.entry }) != nil
 }
 
-// joinPoolElection makes callee a candidate for the job of its pool. A callee that has abandoned the job before goes to the
-// end of the line, or two workers in which the job fails would pass it between them.
+// joinPoolElection makes callee a candidate to run the background job of its load-balanced service. A callee that has
+// abandoned the job before goes to the end of the line, or two callees in which the job fails would pass it between them.
 func (m *Machine) joinPoolElection(key Key, callee *registry.Entry) {
 	var position uint64
 	s := m.session(callee.Session)
@@ -59,8 +59,8 @@ func (m *Machine) joinPoolElection(key Key, callee *registry.Entry) {
 	m.ensureCandidacy(key, callee, position)
 }
 
-// noteJobRunner remembers holder, if it is not nil, as the instance that runs a pool's job. Its traffic group wins a tie
-// between equal shares; see rankByShare.
+// noteJobRunner remembers holder, if it is not nil, as the instance that runs the background job of a load-balanced service.
+// Its group in spec.traffic wins a tie between equal shares; see rankByShare.
 func (m *Machine) noteJobRunner(el *election, holder *registry.Entry) {
 	if holder == nil || holder.Left() {
 		return

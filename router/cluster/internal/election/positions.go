@@ -11,9 +11,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An instance that reconnects keeps its position in the order of succession. If its router sends it away, its record stays
-// for returnWithin, and calls wait if it is the holder. If its router is lost or returnWithin is over, a standby takes over,
-// and each router only remembers the position.
+// An instance that reconnects keeps its position in the order of succession. If its router tells it to reconnect elsewhere,
+// it stays listed for returnWithin, and calls wait if it is the active instance. If its router is lost or returnWithin is
+// over, a standby takes over, and each router only remembers the position.
 
 const (
 	// positionMemory is how long a disconnected instance's position in the order of succession is remembered.
@@ -32,7 +32,8 @@ type instanceInfo struct {
 	healthySince time.Time
 	// closedAt is when the session ended after its router had sent it away. returnWithin counts from then.
 	closedAt time.Time
-	// returnVersion is the first version of this router's list in which the reconnected instance has its old position.
+	// returnVersion is the first version of this router's replicated list of registrations in which the reconnected instance
+	// has its old position in the order of succession.
 	returnVersion uint64
 }
 
@@ -166,8 +167,8 @@ func returningEntry(c *candidate) *registry.Entry {
 	return best
 }
 
-// hasReturned reports whether c's instance has registered again after it was sent away. The holder of a service must have
-// registered all its required procedures again.
+// hasReturned reports whether c's instance has registered again after it was told to reconnect elsewhere. The active
+// instance of a service must have registered all its required procedures again.
 func (m *Machine) hasReturned(c *candidate) bool {
 	e := returningEntry(c)
 	return e != nil && (!c.phase.holds() || len(m.missing(c, e)) == 0)

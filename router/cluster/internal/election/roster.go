@@ -28,8 +28,8 @@ type roster struct {
 	// listed counts the required procedures that the manifest names. patterns holds the prefix and wildcard registrations.
 	listed   int
 	patterns map[Key]struct{}
-	// served caches how many of the required procedures the latest holder has served. It is valid while servedVersion equals
-	// serviceHistory.servedVersion.
+	// served caches how many of the required procedures the most recently active instance has served. It is valid while
+	// servedVersion equals serviceHistory.servedVersion.
 	served        int
 	servedVersion uint64
 	// ejected maps each procedure for which the session is ejected to the end of the ejection.
@@ -81,8 +81,8 @@ func (r *roster) ejectedUntil() (until uint32) {
 	return until
 }
 
-// serviceOfRecord returns the key of the service that a record belongs to, or the zero value. The records of a pool name
-// no service, since their calls depend on no election.
+// serviceOfRecord returns the key of the service that the registration e belongs to, or the zero value. The registrations of
+// a load-balanced service do not name it, since their calls depend on no election.
 func (m *Machine) serviceOfRecord(procedure Key, e *registry.Entry) Key {
 	if e.Standing().Service != "" {
 		return serviceKey(procedure, e.Standing().Service)
@@ -165,7 +165,7 @@ func (m *Machine) removeFromRoster(service Key, session wamp.ID, procedure Key) 
 	}
 }
 
-// remove removes a procedure, and reports whether the roster had it.
+// remove removes procedure from the session's set of procedures, and reports whether it was present.
 func (r *roster) remove(procedure Key) bool {
 	old, had := r.procedures[procedure]
 	if had {
@@ -223,7 +223,7 @@ func (m *Machine) isOptional(procedure Key) bool {
 	return m.rules != nil && m.rules.Optional(procedure.Realm, procedure.Match, procedure.URI)
 }
 
-// missing returns the required procedures that the holder c has registered and standby has not.
+// missing returns the required procedures that the active instance c has registered and standby has not.
 func (m *Machine) missing(c *candidate, standby *registry.Entry) []Key {
 	return lackedBy(m.rosters[c.key][c.entry.Session], m.rosters[c.key][standby.Session])
 }

@@ -13,23 +13,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A planned handover begins with a run-out, the wait until the holder has no long call open. Meanwhile the holder keeps its
-// job, and serves all procedures except those that package longcalls pauses. If a call turns out to be long only after all
-// new calls were paused, the handover returns to the run-out. All elections of a session share one run-out, since their
-// calls may depend on each other. Calls whose duringHandover is Overlap or End are not waited for at all; the dealer does
-// not report them.
+// A planned handover begins with a run-out, the wait until the active instance has no long call open. Meanwhile the instance
+// keeps its job, and serves all procedures except those that package longcalls pauses. If a call turns out to be long only
+// after all new calls were paused, the handover returns to the run-out. All elections of a session share one run-out, since
+// their calls may depend on each other. Calls whose duringHandover is Overlap or End are not waited for at all; the dealer
+// does not report them.
 //
 // A call outlasts a handover if it is open for finishWithin after the handover became due. A failback keeps waiting for such
 // a call, a switchover without force fails, and any other handover proceeds. Streams have rules of their own: see
 // streams.go.
 
 const (
-	// partnerTimeoutFactor, multiplied by finishWithin, is how long a holder waits for the long calls of the other holders
-	// when their elections are merged.
+	// partnerTimeoutFactor, multiplied by finishWithin, is how long an active instance waits for the long calls of other
+	// active instances when an edit merges their procedures into one service.
 	partnerTimeoutFactor = 3
-	// maxLateCall is how long a switchover waits for a call that the holder received after the switchover was ordered.
-	// Without the wait for long calls, the successor would have received that call, so it is no reason to fail after
-	// finishWithin.
+	// maxLateCall is how long a switchover waits for a call that the active instance received after the switchover was
+	// ordered. Without the wait for long calls, the successor would have received that call, so it is no reason to fail
+	// after finishWithin.
 	maxLateCall = 5 * time.Minute
 )
 
@@ -42,8 +42,10 @@ type electionRunOut struct {
 	limit             time.Duration
 	proceedsOnTimeout bool
 	// endsStreams is true if the handover ends streams that appear to be endless, instead of waiting for them.
-	endsStreams       bool
-	hurried, optional bool // the inputs for Hurried and Optional of longcalls.Situation
+	endsStreams bool
+	// hurried is true if the session is about to stop, or a switchover is forced. optional is true for a failback that is
+	// not hurried.
+	hurried, optional bool
 	// stuck is true if a switchover has timed out waiting for a call. leaveRunOut clears it.
 	stuck bool
 }
@@ -72,16 +74,16 @@ type runOut struct {
 	realm        string
 	finishWithin time.Duration
 
-	// clear is true if there was no long call to wait for at the last tick. begun is true once a holder has been allowed to
-	// stop its job. It is reset when the holder goes back to serving, because a call has turned out to be long or another
-	// holder in the same merge still has long calls.
+	// noLongCalls is true if there was no long call to wait for at the last tick. begun is true once the handover has been
+	// allowed to stop the session's job. It is reset when the session goes back to serving, because a call has turned out to
+	// be long, or an instance whose procedures are merged into the same service still has long calls.
 	clear, begun bool
 	// paused holds the procedures whose new calls are held back, as their records publish. pausedSince is when the set last
 	// grew.
 	paused      longcalls.Pauses
 	pausedSince time.Time
 	// pausesAll is true if the handover pauses all calls although long calls are still open; see lacksCallbacks. It is
-	// cleared when no procedure is paused, or the holder goes back to serving.
+	// cleared when no procedure is paused, or the session goes back to serving.
 	pausesAll bool
 	// hurried is true once an urgent handover has also paused the slow procedures that have no open call.
 	hurried bool
@@ -94,7 +96,7 @@ type runOut struct {
 	reportAt time.Time
 }
 
-// canRunOut reports whether the holder c can keep serving while the handover next waits for its long calls.
+// canRunOut reports whether the active instance c can keep serving while the handover next waits for its long calls.
 func canRunOut(c *candidate, next handoverPlan) bool {
 	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.ejection.pending || c.reregistered
 	return !unfit && !c.pool && !c.outlastsElection() && next.cause != standing.Recovered
@@ -164,7 +166,7 @@ func (m *Machine) awaitGap(r *runOut, awaits bool) {
 	}
 }
 
-// runOutOf returns the state of the wait for long calls that the holder c has joined, or nil.
+// runOutOf returns the state of the wait for long calls that precedes the handover of c, or nil if c is not waiting.
 func (m *Machine) runOutOf(c *candidate) *runOut {
 	if c.runOut.since.IsZero() {
 		return nil
@@ -283,8 +285,8 @@ func (m *Machine) situationOf(r *runOut, session wamp.ID) (s longcalls.Situation
 	return s, leased
 }
 
-// planPauses updates and publishes the paused procedures of a session. It returns the result of longcalls.Pauses.Plan, which
-// is true if a procedure with long calls keeps being served.
+// planPauses updates and publishes the procedures of session that get no new calls while a handover waits. It reports
+// whether a procedure with long calls keeps being served.
 func (m *Machine) planPauses(r *runOut, session wamp.ID, before longcalls.Pauses, open map[longcalls.Procedure]*longcalls.OpenCalls, s longcalls.Situation) bool {
 	callee, ok := r.handle.(contract.SlowCallee)
 	if ok && s.Hurried && !r.hurried {
@@ -326,8 +328,9 @@ func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []longcalls.Call)
 	return awaited
 }
 
-// pausingHolder returns the candidate through which session holds p, if that election is part of r. It returns nil
-// otherwise, and for a procedure with roundrobin or random, which a handover does not pause.
+// pausingHolder returns the candidate through which session is the active callee of p, if that election takes part in r, the
+// wait for long calls. It returns nil otherwise, and for a procedure with roundrobin or random, which a handover does not
+// pause.
 func (m *Machine) pausingHolder(r *runOut, p longcalls.Procedure, session wamp.ID) *candidate {
 	procedure := Key{Realm: r.realm, Match: p.Match, URI: p.URI}
 	key := m.electionHeldBy(session, procedure)

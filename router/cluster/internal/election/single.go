@@ -56,7 +56,7 @@ func (m *Machine) countRefused(c *candidate) (count int) {
 }
 
 // HasStoppedRegistering reports whether service has instances, none of them has registered a procedure within registerPause,
-// and the holder is not retrying a refused registration.
+// and the active instance is not retrying a refused registration.
 func (m *Machine) HasStoppedRegistering(service Key) bool {
 	holder := m.list(service).Holder()
 	if holder != nil && holder.Standing().Refused > 0 {
@@ -71,7 +71,7 @@ func (m *Machine) HasStoppedRegistering(service Key) bool {
 }
 
 // revokeIfOutdone revokes the registrations of the standby c in a service with the policy single, once it is clear that c
-// will not replace the holder. The holder can then register these procedures.
+// will not replace the active instance. That instance can then register these procedures.
 func (m *Machine) revokeIfOutdone(c *candidate) {
 	if m.declared[c.key] == nil || c.phase != Standby || c.next.Left || m.table.Declaration(c.key).Invoke != registry.Single {
 		return
@@ -91,7 +91,7 @@ func (m *Machine) revokeIfOutdone(c *candidate) {
 }
 
 // RevokeService revokes a local session's registrations with the policy single in service. A registration with another
-// policy, from before an edit of invoke, is revoked only if it keeps the holder from registering the procedure.
+// policy, from before an edit of invoke, is revoked only if it keeps the active instance from registering the procedure.
 func (m *Machine) RevokeService(service Key, session wamp.ID) {
 	holder := m.list(service).Holder()
 	for _, key := range m.proceduresOf(service, session) {

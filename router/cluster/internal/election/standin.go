@@ -8,21 +8,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// When an edit merges several elections into one service, the service gets a holder only after all old holders have ended
-// their terms. An old holder's calls or job may wait for a procedure of another merged election that has no holder, which
-// would be a deadlock. The old holder's session then temporarily claims that procedure's own election, as a stand-in. The
-// claim needs the usual votes. The stand-in's tenure is outdated from its start, so it is merged like the others. A session
-// also stands in for a procedure whose term it has ended ahead of the other holders, so that no standby takes the procedure
-// in the meantime.
+// When an edit merges several elections into one service, the service gets a holder (an active instance) only after all old
+// holders have ended their terms. An old holder's calls or job may wait for a procedure of another merged election that has
+// no holder, which would be a deadlock. The old holder's session then temporarily claims that procedure's own election, as a
+// stand-in. The claim needs the usual votes. The stand-in's term contradicts the declarations from its start, so it is
+// merged like the others. A session also stands in for a procedure whose term it has ended ahead of the other holders, so
+// that no standby takes the procedure in the meantime.
 
-// appointStandIns makes c's session temporarily claim the procedures without a holder that c's calls or job may be waiting
-// for, while an edit changes c's service.
+// appointStandIns makes c's session temporarily claim procedures that have no active callee, if c's calls or job may be
+// waiting for them while an edit changes c's service.
 func (m *Machine) appointStandIns(c *candidate) {
 	if c.pool || !m.isOutdated(c) {
 		return
 	}
-	// Include c's own service: it gets no new holder until c's term ends, even if an edit has given its name to other
-	// procedures.
+	// Include c's own service: it gets no new active instance until c's term ends, even if an edit has given its name to
+	// other procedures.
 	services := slices.DeleteFunc(append(m.declaredServicesOf(c), c.key), func(service Key) bool {
 		return m.declared[service] == nil || m.declaredScope(service) == c.next.Scope
 	})
@@ -71,14 +71,15 @@ func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 	return slices.Compact(found)
 }
 
-// isVacant reports whether procedure has no holder, in its own election or in any service's.
+// isVacant reports whether procedure has no elected callee, in its own election or in any service's.
 func (m *Machine) isVacant(procedure Key) bool {
 	holds := func(t tenure.Record) bool { return t.Phase.Holds() }
 	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.ScopeState) bool { return t.Has(holds) })
 }
 
-// replacedHolder returns the outgoing holder, in the same session, for which c temporarily claims a procedure. It returns
-// nil if that holder's term has ended, or its scope matches the declarations again.
+// replacedHolder returns the active candidate of c's session in another election, on whose behalf c temporarily claims a
+// procedure while services are merged. It returns nil if that candidate's term has ended, or its procedures match the
+// declarations again.
 func (m *Machine) replacedHolder(c *candidate) *candidate {
 	holder := m.find(*c.standsInFor, c.entry.Session)
 	if holder == nil || !holder.phase.holds() || !m.isOutdated(holder) {
@@ -87,7 +88,8 @@ func (m *Machine) replacedHolder(c *candidate) *candidate {
 	return holder
 }
 
-// deriveStandIn clears c.standsInFor when c's temporary claim has won or is no longer needed.
+// deriveStandIn clears the mark that c claims a procedure only temporarily, during a merge of services, once that claim has
+// won or is no longer needed.
 func (m *Machine) deriveStandIn(c *candidate) {
 	if c.standsInFor == nil {
 		return
@@ -99,8 +101,9 @@ func (m *Machine) deriveStandIn(c *candidate) {
 	m.pollAfter(c, pollInterval)
 }
 
-// claimAsStandIn advances c's temporary claim of a procedure during a merge by one step. The claim continues the tenure of
-// the session's outgoing holder, so that the session keeps its priority in the merged service.
+// claimAsStandIn advances by one step c's temporary claim of a procedure during a merge of services. The claim counts as a
+// continuation of the session's ending term in another election, so that the session keeps its priority in the merged
+// service.
 func (m *Machine) claimAsStandIn(c *candidate) {
 	holder := m.replacedHolder(c)
 	switch {
@@ -115,8 +118,8 @@ func (m *Machine) claimAsStandIn(c *candidate) {
 	}
 }
 
-// mayStandIn reports whether c may temporarily claim its procedure for the outgoing holder of its session. It ignores
-// competing claims that are themselves waiting for that holder.
+// mayStandIn reports whether c may temporarily claim its procedure on behalf of holder, the same session's active candidate
+// in an election that is being merged. It ignores competing claims that are themselves waiting for holder.
 func (m *Machine) mayStandIn(c, holder *candidate) bool {
 	claims := func(e *registry.Entry) bool { return e.Standing().Phase == standing.Claiming }
 	if !c.entry.Eligible() || (c.list.FindTenured(claims) != nil && m.nextOf(c.list) != c.entry) {

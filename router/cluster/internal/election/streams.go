@@ -9,11 +9,11 @@ import (
 )
 
 // A handover stops waiting for a stream that is old enough to be considered endless. It also stops waiting for all streams
-// of a procedure once one of them has exceeded the handover's timeout. Such a stream continues at the old holder until it
-// reaches the age of an endless stream, so that an import can finish. An older stream may be a nearly finished export, so it
-// continues until the handover has been due for finishWithin. An exclusive holder must not work at the same time as its
-// successor, so its streams end with its term. A failback waits for all streams, and an instance that is leaving ends its
-// streams itself.
+// of a procedure once one of them has exceeded the handover's timeout. Such a stream continues at the replaced instance
+// until it reaches the age of an endless stream, so that an import can finish. An older stream may be a nearly finished
+// export, so it continues until the handover has been due for finishWithin. With failover.exclusive, an instance must not
+// work at the same time as its successor, so its streams end with its term. A failback waits for all streams, and an
+// instance that is leaving ends its streams itself.
 
 const ejectedReason = "the stream was ended because its callee was ejected: open it again"
 
@@ -41,7 +41,7 @@ func (s *seat) givenUpStreams(now time.Time, calls []longcalls.Call) map[wamp.ID
 }
 
 // endCalls ends c's calls whose duringHandover is End, and sets a deadline for the streams that the handover no longer waits
-// for. It runs last in a handover, so that a caller that reopens its stream reaches the next holder.
+// for. It runs last in a handover, so that a caller that reopens its stream reaches the next active instance.
 func (m *Machine) endCalls(c *candidate) {
 	callee, ok := c.entry.Handle.(contract.SlowCallee)
 	if !ok || c.pool {
@@ -67,8 +67,8 @@ func (m *Machine) endCalls(c *candidate) {
 	}
 }
 
-// endCallsOfLostTerm ends the calls with duringHandover End of a holder that loses its term without a handover. Their
-// callers would otherwise keep reading from a standby. Other calls run on, so that an import can finish.
+// endCallsOfLostTerm ends c's calls whose duringHandover is End, when c stops being active without a handover. Their callers
+// would otherwise keep reading from a standby. Other calls run on, so that an import can finish.
 func (m *Machine) endCallsOfLostTerm(c *candidate) {
 	callee, ok := c.entry.Handle.(contract.StreamingCallee)
 	if ok && !c.pool {
@@ -76,8 +76,9 @@ func (m *Machine) endCallsOfLostTerm(c *candidate) {
 	}
 }
 
-// endStreamsOfEjected ends the streams of an exclusive holder that was ejected. No standby may become active while they run,
-// so a hung stream would keep all calls waiting for finishWithin. A callee that cannot be interrupted is still waited for.
+// endStreamsOfEjected ends the streams of an exclusive active instance that was ejected for failing calls. No standby may
+// become active while they run, so a hung stream would keep all calls waiting for finishWithin. A callee that cannot be
+// interrupted is still waited for.
 func (m *Machine) endStreamsOfEjected(c *candidate) {
 	callee, ok := c.entry.Handle.(contract.StreamingCallee)
 	if ok && c.list.Exclusive {

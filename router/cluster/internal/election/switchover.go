@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Switchover is an order to make a standby the holder. control.Switchover describes its fields.
+// Switchover is a user's request to make a standby the active instance. control.Switchover describes its fields.
 type Switchover struct {
 	// Number identifies the order in its Outcome.
 	Number   uint64
@@ -21,7 +21,7 @@ type Switchover struct {
 	To       string
 	Timeout  time.Duration
 	Force    bool
-	// Others returns the other procedures and services for which the holder's session is registered.
+	// Others returns the other procedures and services for which the active instance's session is registered.
 	Others func(session wamp.ID) []Key
 }
 
@@ -68,8 +68,8 @@ func failedSwitch(uri, format string, args ...any) Switched {
 	return Switched{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
 }
 
-// Switch starts a switchover away from a holder at this router. Its Outcome follows in Out. A switchover to the holder
-// succeeds, and changes nothing.
+// Switch starts a switchover away from an active instance at this router. Its Outcome follows in Out. A switchover to the
+// instance that is already active succeeds, and changes nothing.
 func (m *Machine) Switch(s Switchover) {
 	from, to, outcome := m.planSwitchover(s.Election, s.To)
 	if outcome.Error != nil || from == to {
@@ -88,7 +88,7 @@ func (m *Machine) Switch(s Switchover) {
 	m.switchovers = append(m.switchovers, o)
 }
 
-// CancelSwitchover gives up a switchover, unless the holder has handed over already.
+// CancelSwitchover gives up a switchover, unless the active instance has handed over already.
 func (m *Machine) CancelSwitchover(number uint64) {
 	for _, o := range m.switchovers {
 		o.canceled = o.canceled || o.number == number
@@ -117,8 +117,8 @@ func (m *Machine) addOtherElections(o *switchover, keys []Key) {
 	}
 }
 
-// addToSwitchover adds the election of the active callee c to o. If c's procedure declares no failover, c first becomes a
-// holder without a term.
+// addToSwitchover adds the election of the active callee c to o. If c's procedure declares no failover, c first enters phase
+// Active without a term.
 func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 	c.switchover = o
 	if c.phase == Standby {
@@ -187,7 +187,7 @@ func (m *Machine) sameInstance(a, b *registry.Entry) bool {
 	return x.instance == y.instance && x.principal == y.principal
 }
 
-// holdersOf returns the candidates of a switchover that still hold their elections.
+// holdersOf returns the outgoing session's candidates in those elections of the switchover o in which it is still active.
 func (m *Machine) holdersOf(o *switchover) (holders []*candidate) {
 	for _, key := range o.elections {
 		c := m.find(key, o.from)
@@ -214,8 +214,8 @@ func (m *Machine) advanceSwitchovers() {
 	}
 }
 
-// advanceSwitchover asks the holders' jobs to stop once the successor can take over and has answered a ping, and the long
-// calls have ended. When the jobs have stopped, it pauses new calls.
+// advanceSwitchover asks the outgoing session's jobs to stop once the successor can take over and has answered a ping, and
+// the long calls have ended. When the jobs have stopped, it pauses new calls.
 func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
 	if len(holders) == 0 {
 		return

@@ -118,27 +118,28 @@ type Tenure struct {
 	Term  uint64 `cbor:"14,keyasint,omitempty"`
 	// Scope encodes the procedures of a service for which the callee is active. Routers with link protocol 6 do not set it.
 	Scope cbor.ByteString `cbor:"26,keyasint,omitempty"`
-	// Cause is why the callee became active. In phase Claiming, Recovered marks a callee that resumes an interrupted tenure.
+	// Cause is why the callee became active. In phase Claiming, Recovered marks a callee that was active and only needs a
+	// new term.
 	Cause Cause `cbor:"15,keyasint,omitempty"`
-	// Successor is the stamp of the next active callee, and Handover is why that callee takes over. Both apply in phase
-	// HandedOver.
+	// Successor identifies the next active callee by its stamp (its registration's sequence number). Handover is why that
+	// callee takes over. Both apply in phase HandedOver.
 	Successor uint64 `cbor:"16,keyasint,omitempty"`
 	Handover  Cause  `cbor:"17,keyasint,omitempty"`
 	// Horizon is the latest position in the order of succession (a stamp) that was considered when the callee became active.
 	// Callees with later positions are treated as newly registered.
 	Horizon uint64 `cbor:"18,keyasint,omitempty"`
-	// Pinned is true if a switchover chose the callee. A preferred callee then replaces it only if it registered after
-	// Horizon.
+	// Pinned is true if a switchover chose the callee. A preferred callee then replaces it only if it registered after the
+	// switchover; see Horizon.
 	Pinned bool `cbor:"19,keyasint,omitempty"`
-	// Forced is true if a switchover chose the callee although it was Incomplete. In phase HandedOver after a switchover, it
-	// describes the successor instead.
+	// Forced is true if a switchover chose the callee although it had registered fewer procedures than another instance. In
+	// phase HandedOver after a switchover, it describes the successor instead.
 	Forced bool `cbor:"29,keyasint,omitempty"`
 	// Switching is true while a switchover away from the callee is in progress.
 	Switching bool `cbor:"20,keyasint,omitempty"`
 	// CutOff is true if the callee's router was recently isolated, or in the minority of a split.
 	CutOff bool `cbor:"21,keyasint,omitempty"`
-	// Callbacks is true if calls from other services are still delivered in phase Finishing, or while Standing.Paused is
-	// true.
+	// Callbacks is true if calls from other services are still delivered while a handover holds back the callee's other
+	// calls (phase Finishing, or Standing.Paused).
 	Callbacks bool `cbor:"22,keyasint,omitempty"`
 	// Idle applies in phase Finishing, while procedures are regrouped into other services. It is true if the callee only
 	// waits for other active callees to stop: it has no open calls, or one of those callees blocks them. Routers with link

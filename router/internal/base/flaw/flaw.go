@@ -19,81 +19,81 @@ const (
 
 	// Defects in the control protocol. Package registry has released these numeric values, so new flaws must come after
 	// them.
-	NoFence          // a replaced slot owner can still choose callees and accept registrations
-	RotationReset    // a new owner restarts the rotation
-	NoPull           // a missed update of another router's list is not fetched
-	NoRejoin         // addresses of lost members are not tried again
-	ReusedName       // a restarted member keeps its old name
-	NoAcks           // REGISTERED does not wait for the other replicas
-	NoLease          // a slot owner in the minority continues to choose callees and to accept registrations
-	NoRevocation     // two callees of a procedure with policy single both stay after a split has healed
-	NoWitness        // a member is declared lost although another member has a link to it
-	NoOwnershipCheck // an owner that was paused continues without checking that it still is the owner
-	FoundAlone       // a replica serves after ten seconds with the replicas that it found
-	NoMarks          // calls that take different paths may overtake each other
-	NoReadmission    // an ejected callee never gets calls again
-	SecretEjection   // the other members do not apply ejections
-	EndlessTerm      // the callee of an exclusive procedure keeps its term without a majority
-	BlindVote        // members vote for a callee while another one may hold the procedure
-	SplitService     // each procedure of a service has its own election
-	IgnoredLease     // a callee becomes active while the lease of another one lasts
+	NoFence          // defect: a replaced slot owner can still choose callees and accept registrations
+	RotationReset    // defect: a router that takes over a procedure restarts its round-robin rotation
+	NoPull           // defect: a missed update of another router's list is not fetched
+	NoRejoin         // defect: addresses of lost members are not tried again
+	ReusedName       // defect: a restarted member keeps its old name
+	NoAcks           // defect: REGISTERED does not wait for the other replicas
+	NoLease          // defect: a slot owner in the minority continues to choose callees and to accept registrations
+	NoRevocation     // defect: two callees of a procedure with policy single both stay after a split has healed
+	NoWitness        // defect: a member is declared lost although another member has a link to it
+	NoOwnershipCheck // defect: an owner that was paused continues without checking that it still is the owner
+	FoundAlone       // defect: a replica serves after ten seconds with the replicas that it found
+	NoMarks          // defect: calls that take different paths may overtake each other
+	NoReadmission    // defect: an ejected callee never gets calls again
+	SecretEjection   // defect: the other members do not apply ejections
+	EndlessTerm      // defect: the callee of an exclusive procedure keeps its term without a majority
+	BlindVote        // defect: members vote for a callee while another one may hold the procedure
+	SplitService     // defect: each procedure of a service has its own election
+	IgnoredLease     // defect: a callee becomes active while the lease of another one lasts
 
 	// Defects in the choice of a callee.
-	StuckRotation // a rotation does not advance
+	StuckRotation // defect: a rotation does not advance
 
 	// Defects in the queues of waiting calls.
-	NoHold       // a call without a callee fails at once
-	QueueBypass  // a new call is sent although others wait
-	LostPosition // a call that another router has refused goes to the end of its queue
-	SharedLane   // a waiting call with a key goes to whichever callee becomes free
+	NoHold       // defect: a call without a callee fails at once
+	QueueBypass  // defect: a new call is sent although others wait
+	LostPosition // defect: a call that another router has refused goes to the end of its queue
+	SharedLane   // defect: a waiting call with a key goes to whichever callee becomes free
 
 	// Defects in sharing a busy callee among the callers' routers.
-	UnfairArbiter // the newest credit request is served first
-	NoRenewal     // a credit request is not repeated
+	UnfairArbiter // defect: a busy callee's free capacity goes to the newest request, not the oldest
+	NoRenewal     // defect: a router does not repeat its request for a busy callee's capacity
 
 	// Defects in keeping the order of calls after one is refused.
-	NoBars       // calls that follow a refused call are delivered ahead of it
-	NoRecall     // after a refusal, a queue sends again without waiting for its calls in flight
-	NoFormerPath // calls take a new path while earlier calls may still be refused on the old path
-	NoBind       // a call that was refused because its callee's connection was full goes to another callee
+	NoBars       // defect: calls that follow a refused call are delivered ahead of it
+	NoRecall     // defect: after a refusal, a queue sends again without waiting for its calls in flight
+	NoFormerPath // defect: calls take a new path while earlier calls may still be refused on the old path
+	NoBind       // defect: a call that was refused because its callee's connection was full goes to another callee
 
 	// Defects in the order of calls across procedures.
-	NoChains    // a call overtakes an earlier call to another procedure of the same callee
-	NoGathering // a pattern's queue sends calls before it has collected the calls queued under their own URIs
+	NoChains    // defect: a call overtakes an earlier call to another procedure of the same callee
+	NoGathering // defect: a pattern's queue sends calls before it has collected the calls queued under their own URIs
 
 	// Defects in the queue at a callee.
-	EarlyInvocation // an INVOCATION does not wait for REGISTERED
+	EarlyInvocation // defect: an INVOCATION does not wait for REGISTERED
 
 	// Defects in handling lost calls and cancellations.
-	NoLostAnswers  // calls that were lost with a link get no answer
-	NoAudit        // a callee keeps the invocations of callers that are gone
-	NoRemoteCancel // a cancellation does not reach another router
+	NoLostAnswers  // defect: calls that were lost with a link get no answer
+	NoAudit        // defect: a callee keeps the invocations of callers that are gone
+	NoRemoteCancel // defect: a cancellation does not reach another router
 
 	// Defects in retrying calls.
-	NoResend  // a lost idempotent call fails
-	NoReroute // a call that a callee has declined fails
+	NoResend  // defect: a lost idempotent call fails
+	NoReroute // defect: a call that a callee has declined fails
 
 	// Defects in a session's inbox and in memory accounting.
-	NoInbox         // a call does not wait for its session's earlier requests, such as a REGISTER
-	UnboundedMemory // a waiting call is copied although its budget is used up
-	LeakedMemory    // the memory of a waiting call is not returned
+	NoInbox         // defect: a call does not wait for its session's earlier requests, such as a REGISTER
+	UnboundedMemory // defect: a waiting call is copied although its budget is used up
+	LeakedMemory    // defect: the memory of a waiting call is not returned
 
 	// Defects in the election. The state-space search in package election must find each of them.
-	RequestStays      // a waiting lease request stays in an election that its procedure has left
-	RegroupAtOnce     // a holder begins a new term without waiting for its open calls
-	NoOverlap         // two elections that share a procedure can both have a holder or a lease
-	NoLeaseForwarding // a voter does not send the leases that it knows
-	UnconfirmedLease  // a renewal is answered before a majority knows it
-	OldTerm           // a candidate can win with a term that is not above all ended terms
-	ForgottenLease    // a router that has just started assumes that it knows all leases
-	HalfIsMajority    // half of the routers count as a majority
-	EarlyVote         // the vote of a router that has just started counts towards a majority
-	NoSuspension      // a term ends as soon as the confirmations of its voters are late
+	RequestStays      // defect: a waiting lease request stays in an election that its procedure has left
+	RegroupAtOnce     // defect: an active callee begins a new term without waiting for its open calls
+	NoOverlap         // defect: two elections that share a procedure can both have an active callee or a lease
+	NoLeaseForwarding // defect: a voter does not send the leases that it knows
+	UnconfirmedLease  // defect: a renewal is answered before a majority knows it
+	OldTerm           // defect: a candidate can win with a term that is not above all ended terms
+	ForgottenLease    // defect: a router that has just started assumes that it knows all leases
+	HalfIsMajority    // defect: half of the routers count as a majority
+	EarlyVote         // defect: the vote of a router that has just started counts towards a majority
+	NoSuspension      // defect: a term ends as soon as the confirmations of its voters are late
 
 	// The state-space search in package tenure must find these defects.
-	VoteWhileSuspended   // a new vote counts for a holder that has lost its majority
-	ShrinkWhileSuspended // a holder that has lost its majority can regain it because the cluster shrinks
+	VoteWhileSuspended   // defect: a new vote counts for an active callee that has lost its majority
+	ShrinkWhileSuspended // defect: an active callee that has lost its majority can regain it because the cluster shrinks
 
 	// The simulation of cluster scaling must find this defect.
-	EarlyLinkCheck // the answer to a link check overtakes the announcement of a larger cluster size
+	EarlyLinkCheck // defect: the answer to a link check overtakes the announcement of a larger cluster size
 )

@@ -29,10 +29,10 @@ type Procedure struct {
 type Gap struct {
 	// Procedure is the registration that the dealer is pausing at this moment, or nil.
 	Procedure *Procedure
-	// Trailed is true if a short pause is likely to end all long calls: they belong to the same registration as the call
-	// that ended, began at most AffordablePause after it, and the registration also answers calls quickly. It stays true for
-	// slightly longer than AffordablePause. Overdue is true during that extra time, and means that the pause should be given
-	// up.
+	// Trailed is true if, after a long call has ended, a short pause is likely to let all other long calls end too. That
+	// requires that they belong to the same registration and began at most AffordablePause after the ended call, and that
+	// the registration also answers calls quickly. Trailed stays true for slightly longer than AffordablePause. Overdue is
+	// true during that extra time, and means that the pause should be given up.
 	Trailed, Overdue bool
 }
 

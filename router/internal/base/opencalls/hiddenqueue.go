@@ -6,7 +6,7 @@ const (
 	// uncachedLatency is the latency from which an answer is assumed to come from the procedure's workers, and not from a
 	// cache.
 	uncachedLatency = 500 * time.Millisecond
-	// runPause is the time without an uncached answer after which a new answerRun begins.
+	// runPause is the time without an uncached answer after which the statistics of the answers start afresh.
 	runPause = 5 * time.Second
 	// minTimeoutsBehind is how many calls made after the answered calls must time out to indicate a queue. Each timeout
 	// among the answered calls requires that many more.
@@ -56,10 +56,11 @@ type answerRun struct {
 	// firstTook is the latency of the first answer, and newestTook the latency of the most recently made call that was
 	// answered.
 	firstTook, newestTook time.Duration
-	// numbers is the sum of request.number over the answered calls.
+	// numberSum is the sum of the answered calls' sequence numbers, from which their mean is computed.
 	numbers uint64
-	// among counts the timeouts of calls made before the average answered call, which are rare in a queue. behind counts the
-	// timeouts of calls made at or after newest, since that call was answered.
+	// earlierTimeouts counts the timed-out calls whose sequence number is below the mean of the answered calls. Such
+	// timeouts are rare if the procedure works through a queue in order. laterTimeouts counts the timed-out calls that were
+	// made no earlier than the newest answered call. It is reset when a newer call is answered.
 	among, behind int
 }
 

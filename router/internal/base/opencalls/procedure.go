@@ -12,8 +12,8 @@ type procedure struct {
 	hidden hiddenQueue
 	// opened counts the calls that were made.
 	opened uint64
-	// waiting holds the calls that have not been admitted. While backlog is below its limit, these are only retries that the
-	// field hidden holds back.
+	// waiting holds the calls that have not been admitted. While backlog is below its limit, these are only retries that are
+	// held back because the procedure was found to queue calls internally.
 	waiting queue
 	// requests counts the open and the waiting calls.
 	requests int
@@ -112,7 +112,8 @@ func (p *procedure) end(r *request, answered, canceled bool) {
 	p.leave(r, now)
 }
 
-// overtake removes the calls that were made before answered from p.backlog, and returns their number.
+// overtake removes the calls that were made before answered from p.backlog, since the procedure must have started them. It
+// returns their number.
 func (p *procedure) overtake(answered *request) int {
 	overtaken := 0
 	for p.backlog.first() != answered {

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxSubjects is the size of one generation of a subjectSet. So at least that many unanswered subjects can be
-	// remembered, and at most twice as many.
+	// maxSubjects is the size of each half of a subjectSet, which remembers the clients or requests whose last call got no
+	// answer. So at least that many can be remembered, and at most twice as many.
 	maxSubjects = 1 << 14
 	// minCompacted is the number of removed requests below which a queue is not compacted.
 	minCompacted = 64
@@ -24,7 +24,7 @@ type request struct {
 	// subjectHash is the hash of Call.Subject, and proofHash the hash of subject and proof. subject is whichever of the two
 	// is used to recognize retries; see Call.Proof.
 	subject, subjectHash, proofHash uint64
-	// retry is true if, when this call arrived, the previous call for its subject had got no answer.
+	// retry is true if, when this call arrived, the previous call for the same client or request had got no answer.
 	retry bool
 	// number is the call's sequence number at its procedure, assigned when it is admitted.
 	number uint64
@@ -60,7 +60,7 @@ func (l *requestList) last() *request  { return l.Back().Value.(*request) }
 // queue holds the waiting calls of a procedure. A retry is dequeued only when no first attempt is waiting, so clients whose
 // calls hang cannot delay the others.
 type queue struct {
-	// unanswered holds the subjects whose last call got no answer.
+	// unanswered holds the clients or requests (Call.Subject) whose last call got no answer.
 	unanswered subjectSet
 	// fresh holds the first attempts, and repeated the retries. Removed requests stay in both until they are popped or
 	// compacted away.

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Check returns an error if the index of scopes is inconsistent. It scans all state, and is meant for tests to call between
-// steps.
+// Check returns an error if the index of the claimed and leased sets of procedures is inconsistent. It scans all state, and
+// is meant for tests to call between steps.
 func (l *Ledger) Check() error {
 	var errs []error
 	for _, election := range slices.SortedFunc(maps.Keys(l.scopes.byElection), CompareKeys) {

@@ -25,11 +25,11 @@ const (
 
 // lease is this router's latest information on which session may run an election's job, and until when.
 type lease struct {
-	// scopeState is nil once the lease is released. The released lease stays in the ledger, so that a delayed renewal cannot
-	// revive it.
+	// scopeState is the set of procedures that the lease covers, or nil once the lease is released. The released lease stays
+	// in the ledger, so that a delayed renewal cannot revive it.
 	scopeState *ScopeState
 	session    wamp.ID
-	// term and serial order the changes of a lease. Only the router of the term's holder makes them.
+	// term and serial order the changes of a lease. Only the router of the session elected in that term makes such changes.
 	term, serial uint64
 	until        time.Time
 	// jobs maps each job that has not released the lease to the lease's expiry for that job. Only the holder's router sets
@@ -46,8 +46,8 @@ func (l *lease) isHeldBy(session wamp.ID) bool { return l.isHeld() && l.session 
 // leaseMargin returns how long routers honor a lease beyond its duration.
 func leaseMargin(duration time.Duration) time.Duration { return min(duration/10, maxLeaseMargin) }
 
-// LeaseOf returns the session that holds an election's lease, and the scope that the lease covers. If there is no lease, it
-// returns 0 and nil.
+// LeaseOf returns the session that holds an election's lease, and the set of procedures that the lease covers. If there is
+// no lease, it returns 0 and nil.
 func (l *Ledger) LeaseOf(election Key) (wamp.ID, *ScopeState) {
 	held := l.leases[election]
 	if !held.isHeld() {
@@ -56,7 +56,7 @@ func (l *Ledger) LeaseOf(election Key) (wamp.ID, *ScopeState) {
 	return held.session, held.scopeState
 }
 
-// LeaseCovering returns a leased scope that contains procedure, or nil.
+// LeaseCovering returns a set of procedures that contains procedure and is covered by a lease, or nil.
 func (l *Ledger) LeaseCovering(procedure Key) *ScopeState {
 	if len(l.leases) == 0 {
 		return nil
@@ -111,7 +111,7 @@ func (l *Ledger) Expire(election Key) {
 // publish stores a change of a lease that was made here, and sends it to the other routers.
 func (l *Ledger) publish(election Key, next *lease, confirm bool) {
 	old := l.leases[election]
-	renews := old.isHeld() && old.term == next.term // the scope cannot change within a term
+	renews := old.isHeld() && old.term == next.term // the procedures cannot change within a term
 	l.serial++
 	next.serial = l.serial
 	l.store(election, next)
@@ -175,8 +175,9 @@ func (l *Ledger) OnLeaseNews(from *registry.Member, news *LeaseNews) {
 	}
 }
 
-// scopeStateOfNews returns the scope of the unreleased lease in news. If news omits the scope, it falls back to that of the
-// previous lease old, of holder, or of the local declarations. old and holder may be nil.
+// scopeStateOfNews returns the set of procedures that the unreleased lease in news covers. If news omits the set, it is
+// taken from the previous lease old, from the elected session holder, or from the local declarations. old and holder may be
+// nil.
 func (l *Ledger) scopeStateOfNews(news *LeaseNews, old *lease, holder *tenure) *ScopeState {
 	switch {
 	case !news.Election.IsService():

@@ -21,13 +21,13 @@ type Record struct {
 	Stamp, Position uint64
 	// The ledger uses only the fields Phase, Term and Scope.
 	standing.Tenure
-	// FollowsTerm is true if another session was already the elected holder when this router learned of the record. It
-	// matters only for a holder without a term, which became active without a vote.
+	// FollowsTerm is true if another session was already elected when this router learned of the record. It matters only for
+	// a callee that became active without a vote, and so has no term.
 	FollowsTerm bool
 }
 
 // IsRelevant reports whether the election must take the record into account. Unless the election needs a majority (strict),
-// the records of unreachable routers are ignored, so that each side of a split can elect a holder.
+// the records of unreachable routers are ignored, so that each side of a network partition can elect a callee.
 func (r Record) IsRelevant(strict bool) bool { return strict || r.Member.Up.Load() }
 
 // tenure is the record of a session, at any router, that is claiming, holding or handing over an election.
@@ -43,8 +43,8 @@ type tenureKey struct {
 	member member.ID
 }
 
-// Observe applies a changed record to the ledger. It must be called for each change of a tenure, local or remote. A removed
-// record is passed with phase Standby.
+// Observe applies a session's changed election state r to the ledger. It must be called whenever the claim or term of a
+// local or remote session changes. A removed session is passed with phase Standby.
 func (l *Ledger) Observe(election Key, r Record) {
 	key := tenureKey{Seat{election, r.Session}, r.Member.ID}
 	t := l.scopes.tenures[key]
@@ -77,7 +77,7 @@ func (l *Ledger) Observe(election Key, r Record) {
 	l.move(t, l.scopes.acquire(election, l.scopeOf(key.Seat, t)))
 }
 
-// move detaches t from its current scope and attaches it to the scope to, which may be nil.
+// move detaches t from its current set of procedures and attaches it to the set to, which may be nil.
 func (l *Ledger) move(t *tenure, to *ScopeState) {
 	from := t.scopeState
 	t.scopeState = to
@@ -93,7 +93,8 @@ func (l *Ledger) move(t *tenure, to *ScopeState) {
 	l.noteChange(from)
 }
 
-// noteChange wakes the sessions that wait for a change of t, and removes t if no tenure or lease uses it.
+// noteChange wakes the sessions that wait for a change of the set of procedures t, and removes t if no claim, term or lease
+// uses it.
 func (l *Ledger) noteChange(t *ScopeState) {
 	waiting := t.Waiting()
 	t.waiting = nil
@@ -112,7 +113,8 @@ func (l *Ledger) scopeOf(seat Seat, t *tenure) cbor.ByteString {
 	return l.host.RegisteredScope(seat)
 }
 
-// NoteRegistered must be called when the result of Host.RegisteredScope may have changed for a session of a router.
+// NoteRegistered must be called when a session at the router at may have registered or unregistered procedures of a service,
+// as returned by Host.RegisteredScope.
 func (l *Ledger) NoteRegistered(seat Seat, at *registry.Member) {
 	key := tenureKey{seat, at.ID}
 	t := l.scopes.tenures[key]
@@ -121,8 +123,8 @@ func (l *Ledger) NoteRegistered(seat Seat, at *registry.Member) {
 	}
 }
 
-// updateScopes recomputes the scopes of the tenures in scopeIndex.unscoped. This is done lazily, before a read, since a
-// session may register thousands of procedures in one step.
+// updateScopes infers from a session's registrations which procedures its claim or term covers, if its router does not
+// publish that. This is done lazily, before a read, since a session may register thousands of procedures in one step.
 func (l *Ledger) updateScopes() {
 	all := &l.scopes
 	if len(all.unscoped) == 0 {
@@ -138,14 +140,15 @@ func (l *Ledger) updateScopes() {
 	}
 }
 
-// find returns the tenure that the router at has published for seat, or nil if the session is a standby or unknown.
+// find returns the election state that the router at has published for a session, or nil if the session is a standby or
+// unknown.
 func (l *Ledger) find(seat Seat, at *registry.Member) *tenure {
 	l.updateScopes()
 	return l.scopes.tenures[tenureKey{seat, at.ID}]
 }
 
-// TenureOf returns the record that the router at has published for seat, and the state of the record's scope. The state is
-// nil if the session is a standby or unknown.
+// TenureOf returns the election state that the router at has published for a session, and the set of procedures that the
+// session claims or serves. The set is nil if the session is a standby or unknown.
 func (l *Ledger) TenureOf(seat Seat, at *registry.Member) (Record, *ScopeState) {
 	t := l.find(seat, at)
 	if t == nil {

@@ -13,32 +13,32 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// ScopeState holds the tenures and the lease that cover one set of procedures in one election. It exists while it has a
-// tenure or a lease. Its overlaps with other scopes are computed once, when it is added, and do not depend on this router's
+// ScopeState holds the claims, terms and lease that cover one set of procedures (a scope) in one election. It exists while
+// it has any of them. Its overlaps with other scopes are computed once, when it is added, and do not depend on this router's
 // declarations.
 type ScopeState struct {
 	election Key
 	scope    Scope
-	// encoded is the scope's encoding in records. It is empty in the election of a single procedure.
+	// encoded is the set of procedures in CBOR, as routers publish it. It is empty in the election of a single procedure.
 	encoded cbor.ByteString
-	// overlaps lists this scope, the other scopes of its election, and all scopes that share a procedure with it.
+	// overlaps lists this set of procedures, the other sets of its election, and all sets that share a procedure with it.
 	overlaps []*ScopeState
 	tenures  []*tenure
 	lease    *lease
-	// waiting holds the sessions that have called Await since the scope's last change.
+	// waiting holds the sessions to wake when a claim, term or lease on these procedures changes; see Await.
 	waiting map[Seat]struct{}
 }
 
-// Election returns the key of the election that the scope belongs to.
+// Election returns the key of the election that this set of procedures belongs to.
 func (t *ScopeState) Election() Key { return t.election }
 
 // Scope returns the set of procedures.
 func (t *ScopeState) Scope() Scope { return t.scope }
 
-// Leased reports whether a session holds a lease on the scope.
+// Leased reports whether a session holds a lease that covers this set of procedures.
 func (t *ScopeState) Leased() bool { return t.lease != nil }
 
-// Has reports whether which returns true for the record of any tenure with this scope.
+// Has reports whether which returns true for any session that is claiming, serving or handing over this set of procedures.
 func (t *ScopeState) Has(which func(Record) bool) bool {
 	return slices.ContainsFunc(t.tenures, func(other *tenure) bool { return which(other.Record) })
 }
@@ -46,7 +46,8 @@ func (t *ScopeState) Has(which func(Record) bool) bool {
 // Overlaps reports whether t and other belong to the same election, or share a procedure.
 func (t *ScopeState) Overlaps(other *ScopeState) bool { return slices.Contains(t.overlaps, other) }
 
-// Await requests one call of Host.Wake for seat, when a tenure with this scope changes or the scope's lease ends.
+// Await requests one call of Host.Wake for the session seat, when a claim or term on this set of procedures changes or its
+// lease ends.
 func (t *ScopeState) Await(seat Seat) {
 	if t.waiting == nil {
 		t.waiting = map[Seat]struct{}{}
@@ -54,18 +55,18 @@ func (t *ScopeState) Await(seat Seat) {
 	t.waiting[seat] = struct{}{}
 }
 
-// Waiting returns the seats that have called Await and have not been woken yet, sorted.
+// Waiting returns the sessions that have called Await and have not been woken yet, sorted.
 func (t *ScopeState) Waiting() []Seat { return slices.SortedFunc(maps.Keys(t.waiting), compareSeats) }
 
-// scopeIndex indexes all ScopeStates by election and by URI, to find overlapping scopes.
+// scopeIndex indexes all claimed or leased sets of procedures by election and by URI, to find sets that overlap.
 type scopeIndex struct {
 	byElection map[Key][]*ScopeState
 	tenures    map[tenureKey]*tenure
-	// unscoped holds the tenures whose scope must be recomputed. Their routers publish no scope, so it is inferred from the
-	// session's registrations, which have changed.
+	// unscoped holds the claims and terms whose set of procedures must be recomputed. Their routers do not publish the set,
+	// so it is inferred from the session's registrations, which have changed.
 	unscoped map[tenureKey]struct{}
-	// parts holds every procedure and pattern of every scope. headLengths maps a length to the number of patterns whose
-	// literal prefix has that length.
+	// parts holds every procedure and pattern of every indexed set. headLengths maps a length to the number of patterns
+	// whose literal prefix has that length.
 	parts       *btree.BTreeG[part]
 	headLengths map[int]int
 }
@@ -119,7 +120,7 @@ func (a part) overlaps(b part) bool {
 	return a.key == b.key
 }
 
-// find returns the state of the encoded scope in election, or nil.
+// find returns the state of the encoded set of procedures in election, or nil.
 func (all *scopeIndex) find(election Key, encoded cbor.ByteString) *ScopeState {
 	for _, t := range all.byElection[election] {
 		if t.encoded == encoded {
@@ -129,7 +130,7 @@ func (all *scopeIndex) find(election Key, encoded cbor.ByteString) *ScopeState {
 	return nil
 }
 
-// search returns all scopes of election, and the scopes of other elections that share a procedure with scope.
+// search returns all sets of procedures in election, and the sets in other elections that share a procedure with scope.
 func (all *scopeIndex) search(election Key, scope Scope) []*ScopeState {
 	found := slices.Clone(all.byElection[election])
 	seen := map[*ScopeState]bool{}
@@ -158,7 +159,7 @@ func (all *scopeIndex) search(election Key, scope Scope) []*ScopeState {
 	return found
 }
 
-// acquire returns the state of the encoded scope in election, and creates it if needed.
+// acquire returns the state of the encoded set of procedures in election, and creates it if needed.
 func (all *scopeIndex) acquire(election Key, encoded cbor.ByteString) *ScopeState {
 	t := all.find(election, encoded)
 	if t != nil {
@@ -187,7 +188,7 @@ func scopeIn(election Key, encoded cbor.ByteString) Scope {
 	return decodeScope(election.Realm, encoded)
 }
 
-// release removes t from the index if no tenure or lease uses it.
+// release removes the set of procedures t from the index if no claim, term or lease uses it.
 func (all *scopeIndex) release(t *ScopeState) {
 	if len(t.tenures) > 0 || t.lease != nil {
 		return
@@ -213,9 +214,9 @@ func without[T comparable](list []T, value T) []T {
 	return slices.DeleteFunc(list, func(other T) bool { return other == value })
 }
 
-// Overlapping returns all scopes of election, and the scopes of other elections that share a procedure with the encoded
-// scope. encoded is empty in the election of a single procedure. The result must not be modified, and is valid until the
-// ledger's next input.
+// Overlapping returns all claimed or leased sets of procedures in election, and the sets in other elections that share a
+// procedure with the set encoded. encoded is empty in the election of a single procedure. The result must not be modified,
+// and is valid until the ledger's next input.
 func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*ScopeState {
 	l.updateScopes()
 	all := &l.scopes

@@ -8,34 +8,36 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// This file lets a holder that briefly loses its majority keep its term: rule 6 of the package comment.
+// This file lets an elected session that briefly loses its majority keep its term: rule 6 of the package comment.
 
-// lateVoterWait is how long a holder that has lost its majority waits for its voters to answer again, although other routers
-// could elect it in a new term. A router that is only short of CPU answers within that time, or loses its links.
+// lateVoterWait is how long an elected session that has lost its majority waits for its voters to answer again, although
+// other routers could elect it in a new term. A router that is only short of CPU answers within that time, or loses its
+// links.
 const lateVoterWait = 6 * time.Second
 
-// deferredVote is a binding vote that does not count yet, because it arrived while the holder had no majority.
+// deferredVote is a vote that does not count toward a majority yet, because it arrived while the elected session had lost
+// its majority.
 type deferredVote struct {
 	registry.Vote
 	// at is when this vote first arrived over the current link to the voter. A repeated vote keeps that time.
 	at time.Time
 }
 
-// isSuspended reports whether the holder with ballot b has had a majority and lacks one now. Another holder may have been
-// elected meanwhile.
+// isSuspended reports whether the elected session with the votes b has had a majority and lacks one now. Another session may
+// have been elected meanwhile.
 func (l *Ledger) isSuspended(b *ballot) bool { return b.backed && !l.isBacked(b) }
 
-// Suspended reports whether a local holder has lost its majority, and is waiting for voters that are still connected to
-// answer again. Their answers arrive concurrently, so within a step the result can change from true to false, but not the
-// reverse.
+// Suspended reports whether an elected local session has lost its majority, and is waiting for voters that are still
+// connected to answer again. Their answers arrive concurrently, so within a step the result can change from true to false,
+// but not the reverse.
 func (l *Ledger) Suspended(seat Seat) bool {
 	_, b := l.holder(seat)
 	return b != nil && l.isSuspended(b) && l.table.VotesStandAmong(&b.electorate, b.binding)
 }
 
-// deferVote reports whether a binding vote of the router from must not count yet, because the holder had no majority when
-// the vote arrived. If so, it adds the vote to b.deferred. A router that votes on a new link may have backed another holder
-// before. The holder keeps asking that router, so the vote is evaluated again.
+// deferVote reports whether a binding vote of the router from must not count yet, because the elected session had no
+// majority when the vote arrived. If so, it adds the vote to b.deferred. A router that votes on a new link may have voted
+// for another session before. That router is asked repeatedly, so the vote is evaluated again.
 func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 	vote := deferredVote{Vote: linkTo(from), at: l.now}
 	for _, earlier := range b.deferred {
@@ -51,8 +53,9 @@ func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 	return true
 }
 
-// awaitsVoters reports whether a holder that has lost its majority keeps its term and waits for its voters. A voter may keep
-// its link and never answer again, so the wait is bounded if the routers that do answer are a majority for a new term.
+// awaitsVoters reports whether an elected session that has lost its majority keeps its term and waits for its voters. A
+// voter may keep its link and never answer again, so the wait is bounded if the routers that do answer are a majority for a
+// new term.
 func (l *Ledger) awaitsVoters(seat Seat, b *ballot) bool {
 	if !l.table.VotesStandAmong(&b.electorate, b.binding) || l.table.Flaw.Is(flaw.NoSuspension) {
 		return false

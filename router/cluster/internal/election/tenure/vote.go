@@ -15,7 +15,8 @@ func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 	t := l.findRequested(from, r)
 	if t != nil {
 		answer.Granted = l.vote(t, l.isStrict(r.Election))
-		// Forgotten leases do not matter for a holder: no other session can have got a lease while it kept its majority.
+		// Leases forgotten in a restart do not matter if t is already active: no other session can have got a lease while t
+		// kept its majority.
 		knowsLeases := t.Phase.Holds() || !l.mayHaveForgottenLease(r.Election)
 		// The partition policy of this router does not matter, since an edit may have reached only the router that asks.
 		answer.Binding = l.host.Exclusive(r.Election) && !l.hasRival(t, true) && !l.mayHaveVoted() && knowsLeases
@@ -27,7 +28,7 @@ func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 	l.host.Send(from, answer)
 }
 
-// findRequested returns the tenure, published by the router at, for which r requests a vote, or nil.
+// findRequested returns the election state of the session, at the router at, for which r requests a vote, or nil.
 func (l *Ledger) findRequested(at *registry.Member, r *VoteRequest) *tenure {
 	l.updateScopes()
 	for _, state := range l.scopes.byElection[r.Election] {
@@ -49,9 +50,10 @@ func (l *Ledger) vote(t *tenure, strict bool) bool {
 	return true
 }
 
-// hasRival reports whether another session holds procedures that overlap with subject's, or claims them and already has this
-// router's vote. A holder without a term only finishes the calls from before its election began, so it is no rival of
-// another holder. Such a holder has a rival only if another session was elected first, as on the other side of a split.
+// hasRival reports whether another session is active for procedures that overlap with subject's, or claims them and already
+// has this router's vote. A callee that is active without a term only finishes the calls from before its election began, so
+// it is no rival of another active callee. It has a rival only if another session was elected first, as on the other side of
+// a partition.
 func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	if subject.Term == 0 {
 		return subject.FollowsTerm
@@ -85,7 +87,8 @@ func (l *Ledger) mayHaveVoted() bool {
 	return l.now.Sub(l.started) < VoteLife && !l.table.Flaw.Is(flaw.EarlyVote)
 }
 
-// handedOverTerm returns the largest term among the tenures in phase HandedOver, or 0.
+// handedOverTerm returns the largest term among the sessions that have handed these procedures over and wait for their
+// successor, or 0.
 func (t *ScopeState) handedOverTerm() (term uint64) {
 	for _, other := range t.tenures {
 		if other.Phase == standing.HandedOver {

@@ -11,17 +11,20 @@ import (
 const (
 	// Unlimited is the number of further calls that a callee without a concurrency limit accepts.
 	Unlimited = math.MaxInt32
-	// CreditBytes limits the total size of the calls that are sent for one credit. A single call may be larger.
+	// CreditBytes limits the total size of the calls that a router sends for one Credit (permission to send waiting calls).
+	// A single call may be larger.
 	CreditBytes = 256 << 10
-	// Renewal is the interval at which a queue repeats a credit request, because requests are lost when a link breaks.
+	// Renewal is the interval at which a queue repeats its request to send waiting calls (CreditRequest), because requests
+	// are lost when a link breaks.
 	Renewal = time.Second
 
-	// requestTTL is how long an arbiter keeps a credit request that is not repeated.
+	// requestTTL is how long a callee's router keeps a request to send waiting calls, unless the request is repeated.
 	requestTTL = 3 * Renewal
-	// creditTTL is how long an arbiter reserves a callee's capacity for a credit that is not settled.
+	// creditTTL is how long a callee's capacity stays reserved for a router that was allowed to send calls, but has not
+	// reported that it is done.
 	creditTTL = Renewal
-	// spareCalls is added to a credit, for calls that arrive while the credit is in transit. Without it, a queue with steady
-	// arrivals would never become empty.
+	// spareCalls is how many calls a router is allowed to send beyond the number it asked for, to cover calls that arrive
+	// meanwhile. Without it, a queue with steady arrivals would never become empty.
 	spareCalls = 8
 )
 
@@ -76,19 +79,19 @@ type claim[R comparable] struct {
 	from    R
 	since   time.Time // when the router's oldest call began to wait
 	expires time.Time
-	// credited is true if a credit was sent and the router has not settled it yet. reserved is the number of that credit's
-	// calls that have not arrived. No other call may use the capacity reserved for them.
+	// credited is true if the router was allowed to send calls, and has not yet reported that it is done. reserved is the
+	// number of those calls that have not arrived. No other call may use the capacity reserved for them.
 	credited bool
 	reserved int
 	// due is the virtual time (see Arbiter.round) at which the router's next call should be served.
 	due float64
-	// account is the router's entry in Arbiter.usage. ShareTime sets it.
+	// account records how long the router's calls have occupied the callee. ShareTime sets it.
 	account *routerAccount[R]
 }
 
-// held returns how many of the callee's places a credited claim withholds from other routers. A router with further calls
-// keeps one place until it has settled the credit. Otherwise it would be passed over whenever a call ends before its next
-// credit request arrives.
+// held returns how many places in the callee's concurrency limit are reserved for a router that has a credit (permission to
+// send). A router with further calls keeps one place until it reports the credit as used. Otherwise it would be passed over
+// whenever a call ends before its next request arrives.
 func (c *claim[R]) held() int {
 	if c.Calls > 0 {
 		return max(c.reserved, 1)
@@ -126,8 +129,8 @@ func (a *Arbiter[R]) Ask(from R, t CreditRequest, now time.Time) {
 	a.claims = slices.Insert(a.claims, at, added)
 }
 
-// free returns room, the callee's free capacity, minus the part that unsettled credits reserve. It returns 0 if the credited
-// requests total CreditBytes or more.
+// free returns room, the callee's free capacity, minus the part reserved for routers that were allowed to send calls. It
+// returns 0 if those routers' requests total CreditBytes or more.
 func (a *Arbiter[R]) free(room int) int {
 	bytes := 0
 	for _, c := range a.claims {
@@ -142,7 +145,8 @@ func (a *Arbiter[R]) free(room int) int {
 	return room
 }
 
-// Grant returns the credits to send. room is how many more calls the callee accepts. If room is 0, why is the reason.
+// Grant divides the callee's free capacity among the waiting routers, and returns how many calls each may send. room is how
+// many more calls the callee accepts. If room is 0, why is the reason.
 func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[R]) {
 	var parts []int
 	if a.sharesByFlows() {

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// BarLife is how long a bar (see Bars) lasts after it was last raised. Bars must expire, because the recall message that
-// lifts a bar may be lost.
+// BarLife is how long a router keeps refusing the calls that follow a refused call (see Bars), counted from the last Raise.
+// The limit is needed because the message that ends the refusals may be lost.
 const BarLife = 2 * time.Second
 
 // OrderKey identifies calls that must not overtake each other. Fields that do not matter are 0.
@@ -19,7 +19,7 @@ type OrderKey struct {
 	// Origin is the hash of the callers' router.
 	Origin    uint64
 	Procedure uint64
-	// Callee is the stamp of the callee's registration, or its session ID if Procedure is 0.
+	// Callee is the stamp (unique ID) of the callee's registration, or its session ID if Procedure is 0.
 	Callee uint64
 }
 
@@ -72,7 +72,7 @@ func (b *Bars) Check(w OrderKey, call uint64) Reason {
 	return 0
 }
 
-// Recall lifts the bars of procedure for those calls from origin whose numbers are greater than last.
+// Recall stops refusing the calls of procedure from the router origin whose numbers are greater than last.
 func (b *Bars) Recall(origin, procedure, last uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -16,7 +16,7 @@ const (
 	NotWaiting State = iota
 	// ForCallee means that the call waits to be routed, or for a reachable callee. Every waiting call begins in this state.
 	ForCallee
-	// ForRoom means that the callee is full or paused, and the call waits for a credit from the callee's arbiter.
+	// ForRoom means that the callee is full or paused, and the call waits until the callee's router allows it to be sent.
 	ForRoom
 	// Behind means that the call waits for an earlier call of the same caller to another procedure of the same callee.
 	Behind
@@ -64,20 +64,21 @@ type Call struct {
 
 	entered time.Time     // when the call entered its lane; see inStateSince
 	absent  time.Duration // time spent in ForCallee before entered
-	// reachable is the part of absent during which a callee was reachable, so that the call waited only for the answer to a
-	// recall or for the procedure's owner. HoldUsed subtracts it.
+	// reachable is the part of absent during which a callee was reachable, so that the call waited only for earlier calls in
+	// flight or for the router that owns the procedure. HoldUsed subtracts it.
 	reachable time.Duration
 
 	// chain is the key of the entry in Machine.chains that contains the call, or the zero value if there is none.
 	chain chainKey
-	// boundTo is the stamp of the only callee that may receive the call, or 0; see Queue.bind.
+	// boundTo identifies the registration of the only callee that may receive the call, or is 0; see Queue.bind.
 	boundTo uint64
-	// stalledIn is the last Queue.pass in which no callee was found for the call.
+	// stalledIn is the number of the last routing pass (Queue.pass) that found no callee for the call.
 	stalledIn uint64
 	// returns is how many times a router has refused the call and sent it back.
 	returns int
-	// needsCredit is true once the call has been in ForRoom, or has waited for a callee among more than CreditBytes of
-	// calls. From then on it is sent only with a credit. Otherwise a whole backlog would travel to each new callee and back.
+	// needsCredit is true if the call may be sent only with permission from the callee's router. It is set once the call has
+	// waited for a full or paused callee, or for any callee among more than CreditBytes of calls. Otherwise a whole backlog
+	// would travel to each new callee and back.
 	needsCredit bool
 	// begun is true once the call has been passed to Machine.Add.
 	begun bool
@@ -135,7 +136,7 @@ func (c *Call) inStateSince() time.Time {
 // Queue returns the queue of the call, or nil if it does not wait.
 func (c *Call) Queue() *Queue { return c.queue }
 
-// NeedsCredit reports whether the call may be sent only after a callee's arbiter has granted a credit.
+// NeedsCredit reports whether the call may be sent only after a callee's router has reserved capacity for it.
 func (c *Call) NeedsCredit() bool { return c.needsCredit }
 
 // Absent returns the total time that the call has spent in the state ForCallee. That excludes waits for a full callee.
@@ -146,8 +147,8 @@ func (c *Call) Absent() time.Duration {
 	return c.absent
 }
 
-// HoldUsed returns how much of its hold time the call has used: Absent, minus earlier waits during which a callee was
-// reachable.
+// HoldUsed returns how much the call has used of the time that it may wait without a callee. Unlike Absent, it excludes
+// earlier waits during which a callee was reachable.
 func (c *Call) HoldUsed() time.Duration { return c.Absent() - c.reachable }
 
 // AddAbsent adds d to the result of Absent. It is for time that the call spent without a callee outside of the Machine.
@@ -168,5 +169,5 @@ type Class struct {
 	Group int
 }
 
-// class returns the class of the call, which selects its lane.
+// class returns the properties by which the queue groups c with similar calls.
 func (c *Call) class(list *registry.CalleeList) Class { return c.Request.Class(list) }

@@ -51,7 +51,8 @@ func (m *Machine) chain(c *Call, callee *registry.Entry) {
 	}
 }
 
-// unchain removes c from its chain, and schedules the call that waited behind it for routing.
+// unchain removes c from the ordered list of its caller's calls to one callee, and schedules the next call of that list for
+// routing.
 func (m *Machine) unchain(c *Call) {
 	calls := m.chains[c.chain]
 	at, _ := slices.BinarySearchFunc(calls, c, compare)
@@ -91,8 +92,8 @@ func (q *Queue) staysBehind(c *Call, callee *registry.Entry) bool {
 	return true
 }
 
-// refreshChains moves the unrouted calls to the chains of their new callees. That cannot wait until they
-// are routed, since other queues consult the chains meanwhile.
+// refreshChains moves each unrouted call to the chain (the ordered list of its caller's calls) for its new callee. That
+// cannot wait until the calls are routed, since other queues consult the chains meanwhile.
 func (q *Queue) refreshChains() {
 	if len(q.m.chains) == 0 {
 		return

@@ -216,8 +216,8 @@ func (l *flowUsageTable) check() error {
 	return nil
 }
 
-// checkIndexes verifies that the calls of l are in the lane's rotation and stopwatch. It adds each flow's number of calls to
-// members, and returns the number of calls with a queue timeout.
+// checkIndexes verifies that the calls of l are in the indexes for queue.fairness and queue.timeout. It adds the number of
+// calls of each fairness group to members, and returns the number of calls with a queue timeout.
 func (q *Queue) checkIndexes(l *lane, members map[*flow]int) (timed int, err error) {
 	for _, c := range l.calls {
 		state := cmp.Or(c.policy, &policyState{})

@@ -9,34 +9,35 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// blockedCallee is a queue's state for a callee that could not accept a call. While it exists, the queue sends credit
-// requests to the callee's arbiter, and sends calls to the callee only with a credit.
+// blockedCallee is a queue's state for a callee that could not accept a call. While it exists, the queue sends calls to the
+// callee only with a credit: a permission that it requests from the callee's router.
 type blockedCallee struct {
 	// callee is an entry of Queue.callees.
 	callee *registry.Entry
 	// index is the position in blockedSet.blocked, or -1 after the callee was unblocked.
 	index  int
 	reason Reason
-	// occupancy is the arbiter's last report, or else is derived from reason. Queue.updateBlocked sets both fields.
+	// occupancy says whether the callee is at its concurrency limit, as its router last reported, or else as derived from
+	// reason. Queue.updateBlocked sets both fields.
 	occupancy Occupancy
 	// backlog is true if the callee is paused, and the calls waited at its concurrency limit before the pause. Such calls
-	// are in no chain, so their lanes can move to the next callee as a whole; see follow.go.
+	// are not ordered with calls of other procedures, so they can move to the next callee in bulk; see follow.go.
 	backlog bool
 	// lanes holds the calls in ForRoom that wait for this callee and no other.
 	lanes laneSet
-	// sent is when the last credit request was sent to the arbiter, or zero if none was.
+	// sent is when the callee's router was last asked for permission to send calls, or zero if it never was.
 	sent time.Time
-	// granted is how many calls may be sent for the last credit.
+	// granted is how many calls may be sent under the latest permission from the callee's router.
 	granted int
 	// since is when the oldest call began to wait, as of the last credit request in which Settles was true.
 	since time.Time
-	// declined is true if the last credit was returned unused; see Queue.isOutdated.
+	// declined is true if the last permission to send calls was returned unused; see Queue.isOutdated.
 	declined bool
-	// due is true if this entry is in blockedSet.due.
+	// due is true if the next Machine.Step must handle this callee, which is then listed in blockedSet.due.
 	due bool
 }
 
-// blockedSet holds the callees to which a queue may send calls only with a credit.
+// blockedSet holds the callees that could not accept a call. A queue sends them calls only with their routers' permission.
 type blockedSet struct {
 	// blocked and byStamp contain the same entries. The slice's fixed order keeps simulations reproducible.
 	blocked []*blockedCallee
@@ -50,12 +51,13 @@ type blockedSet struct {
 	renewAt time.Time
 	// paused lists the blocked callees that have the reason Paused and are connected to this router.
 	paused []*blockedCallee
-	// covered is the last class for which all eligible callees were blocked, so that blockEligibleForClass need not visit
-	// them again. It becomes nil when a callee is unblocked or the callees change.
+	// fullyBlockedClass is the last class of calls for which the queue was waiting for all eligible callees, so that
+	// blockEligibleForClass need not visit them again. It becomes nil when a callee is unblocked or the callees change.
 	covered *Class
 }
 
-// Blocked returns why the queue waits for a callee, or 0 if calls may be sent to it without a credit.
+// Blocked returns why the queue waits for the callee whose registration has stamp, or 0 if calls may be sent without asking
+// that callee's router first.
 func (q *Queue) Blocked(stamp uint64) Reason {
 	t := q.byStamp[stamp]
 	if t != nil {
@@ -64,7 +66,8 @@ func (q *Queue) Blocked(stamp uint64) Reason {
 	return 0
 }
 
-// BlockedOf yields the stamp and the reason of each callee of a list that is Blocked. It may yield others too.
+// BlockedOf yields the registration stamp of each callee in list for which the queue waits, and the reason. It may also
+// yield callees that are not in list.
 func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 	return func(yield func(uint64, Reason) bool) {
 		if len(list.Entries) < len(q.blocked) {
@@ -84,7 +87,7 @@ func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 	}
 }
 
-// HasBlocked reports whether any callee is Blocked.
+// HasBlocked reports whether the queue waits for any callee that could not accept a call.
 func (q *Queue) HasBlocked() bool { return len(q.blocked) > 0 }
 
 // OnlyLimited reports whether every blocked callee is at its concurrency limit.
@@ -96,8 +99,8 @@ func (q *Queue) Saturated(c *Call) bool {
 	return len(q.shared) > 0 && q.shared.find(c.class(q.callees)) != nil
 }
 
-// Credit applies the answer of a callee's arbiter. It returns false if no call waits for that callee. The credit request
-// must then be withdrawn, so that the arbiter does not reserve capacity in vain.
+// Credit applies the answer of a callee's router to a request to send calls. It returns false if no call waits for that
+// callee. The request must then be withdrawn, so that no capacity is reserved in vain.
 func (m *Machine) Credit(key registry.ProcedureKey, stamp uint64, credit Credit) bool {
 	q := m.queues[key]
 	if q == nil || q.byStamp[stamp] == nil {
@@ -123,7 +126,7 @@ func (q *Queue) applyCredit(t *blockedCallee, credit Credit) {
 	}
 }
 
-// schedule makes the next step spend any credit for t, and send a new credit request.
+// schedule makes the next Machine.Step send the calls that the router of the callee t has allowed, and ask it for more.
 func (q *Queue) schedule(t *blockedCallee) {
 	if !t.due {
 		t.due = true
@@ -150,13 +153,14 @@ func (q *Queue) block(callee *registry.Entry, why Reason) *blockedCallee {
 	return t
 }
 
-// blockEligible blocks each callee that may receive c, so that credits are requested for it. It returns false if there is no
-// such callee.
+// blockEligible makes the queue request capacity from each callee that may receive c, and wait for it. It returns false if
+// there is no such callee.
 func (q *Queue) blockEligible(c *Call, why Reason) bool {
 	return q.blockEligibleForClass(c, c.class(q.callees), why)
 }
 
-// blockEligibleForClass is like blockEligible, with the class of c given.
+// blockEligibleForClass makes the queue request capacity from each callee that may receive calls of class, which is the
+// class of c. It returns false if there is no such callee.
 func (q *Queue) blockEligibleForClass(c *Call, class Class, why Reason) bool {
 	if q.covered != nil && *q.covered == class {
 		return true
@@ -225,7 +229,7 @@ func (q *Queue) setReason(t *blockedCallee, why Reason) {
 	}
 	q.rerouteSet(&q.behind)
 	if why == Paused && q.m.router.Calling(t.callee) || len(q.callees.Entries) == 1 {
-		q.rerouteSet(&q.shared) // the calls may now bypass the pause, or need a chain
+		q.rerouteSet(&q.shared) // the calls may now bypass the pause, or need ordering across procedures
 	}
 	if why == Gone {
 		q.covered = nil
@@ -293,8 +297,9 @@ func (q *Queue) lanesFor(t *blockedCallee) iter.Seq[*lane] {
 	}
 }
 
-// exchangeCredits spends the received credits, and sends the credit requests that are due. It returns false if the step's
-// work budget runs out first. It stops when calls were rerouted, since these may have to go first.
+// exchangeCredits sends the calls that the callees' routers have allowed, and the requests for more that are due. It returns
+// false if the work budget of Machine.Step runs out first. It stops when calls were rerouted, since these may have to go
+// first.
 func (q *Queue) exchangeCredits() bool {
 	q.scheduleRenewals()
 	for len(q.due) > 0 && !q.rerouted {
@@ -380,8 +385,8 @@ func (q *Queue) isOutdated(t *blockedCallee) bool {
 	return first != nil && q.m.now.Add(-ask.Waited).Sub(t.since) > PollInterval
 }
 
-// spend sends as many calls to the callee t as its credit allows. The next credit request returns any unused part to the
-// arbiter, which grants it anew.
+// spend sends as many calls to the callee t as its router has allowed. The next CreditRequest returns any unused capacity to
+// that router, which grants it anew.
 func (q *Queue) spend(t *blockedCallee) {
 	left := t.granted
 	t.granted = 0
@@ -390,9 +395,9 @@ func (q *Queue) spend(t *blockedCallee) {
 		if c == nil || bytes > 0 && bytes+c.Size > CreditBytes {
 			return
 		}
-		// The chain matters only if this is the call's only callee. A call that may go to several must not move to
-		// Behind, where later calls of its own queue would overtake it.
-		// In a shared lane, a call with a key has that choice too.
+		// Order across procedures matters only if this is the call's only callee. A call that may go to several must not
+		// move to Behind, where later calls of its own queue would overtake it. In q.shared, a call with a key may go to
+		// several too.
 		keepsToKey := c.Request.Keyed(q.callees) && c.lane.set != &q.shared
 		hasChoice := q.callees.Open() && len(q.callees.Entries) > 1 && !keepsToKey
 		if !hasChoice && q.staysBehind(c, t.callee) {

@@ -22,15 +22,16 @@ type flow struct {
 
 // flowSet is the state of a queue for queue.fairness.
 type flowSet struct {
-	// flows holds the flows with waiting calls. It is set to nil when empty, because a Go map does not shrink.
+	// flows holds the groups of callers, such as tenants, that have waiting calls. It is set to nil when empty, because a Go
+	// map does not shrink.
 	flows map[contract.Flow]*flow
-	// turns is the highest laneFlow.turn assigned so far.
+	// turns is the last sequence number assigned for the round-robin order (laneFlow.turn).
 	turns uint64
 	// usageTables records how long each flow's calls have occupied the callees. It is empty without queue.share: Time.
 	usageTables map[usageKey]*flowUsageTable
 }
 
-// rotation is the round-robin order of the flows that have calls in one lane.
+// rotation is the round-robin order of the flows (groups of callers, such as tenants) with calls in one lane (sub-queue).
 type rotation struct {
 	// order and byFlow contain the same *laneFlow values. order is sorted by laneFlow.turn.
 	order  list.List
@@ -41,7 +42,7 @@ type rotation struct {
 	byTime indexedHeap[*laneFlow]
 }
 
-// front returns the flow that is served next in the lane.
+// front returns the group of callers that is served next.
 func (r *rotation) front() *laneFlow {
 	if r.usage != nil {
 		return r.byTime[0]
@@ -49,10 +50,10 @@ func (r *rotation) front() *laneFlow {
 	return r.order.Front().Value.(*laneFlow)
 }
 
-// laneFlow is the part of a flow that is in one lane.
+// laneFlow holds the calls that one flow (a group of callers, such as a tenant) has in one lane (sub-queue).
 type laneFlow struct {
 	flow *flow
-	// members holds the flow's calls in the lane. It is never empty.
+	// members holds the waiting calls in sending order. It is never empty.
 	members indexedHeap[*flowMember]
 	// turn is a queue-wide sequence number, assigned when the flow joins the lane or is served. The lowest number is served
 	// next, also across lanes.
@@ -69,7 +70,7 @@ type flowMember struct {
 	call *Call
 	// flow is nil unless the call waits in a queue with fairness.
 	flow *flow
-	// part is nil unless the call has entered its lane in ForRoom. The call is in part.members, at index.
+	// part is nil unless the call was queued for a full or paused callee. The call is then part.members[index].
 	part  *laneFlow
 	index int
 }
@@ -91,8 +92,8 @@ func (q *Queue) FlowOf(r Request) (calls, bytes int) {
 	return f.calls, f.bytes
 }
 
-// join adds a call that has just entered a lane to the flow with the given key. A flow that is new in the lane goes to the
-// end of the lane's rotation.
+// join adds a newly queued call to the flow (group of callers) with the given key. A flow that had no call in the same
+// sub-queue goes to the end of its round-robin order.
 func (s *flowSet) join(m *flowMember, key contract.Flow) {
 	f := s.flows[key]
 	if f == nil {
@@ -125,7 +126,7 @@ func (s *flowSet) join(m *flowMember, key contract.Flow) {
 	m.part.members.add(m)
 }
 
-// leave removes a call that is about to leave its lane from its flow, if it has one.
+// leave removes a call from its fairness group, if it has one, before the call leaves its sub-queue.
 func (s *flowSet) leave(m *flowMember) {
 	f := m.flow
 	if f == nil {
@@ -177,10 +178,11 @@ func (q *Queue) nextTurn(t *blockedCallee) (c *Call, flows int) {
 			first = part.members[0]
 		}
 	}
-	return first.call, min(flows, len(q.policy.flows)) // a flow may be in several lanes
+	// The sum counts a group of callers once per sub-queue, so cap it at the number of groups.
+	return first.call, min(flows, len(q.policy.flows))
 }
 
-// endTurn moves the flow of c, which was just sent to the callee t, behind the other flows that wait for that callee.
+// endTurn moves the fairness group of c, which was just sent to the callee t, behind the other groups that wait for t.
 func (q *Queue) endTurn(c *Call, t *blockedCallee) {
 	if !q.isFair() {
 		return

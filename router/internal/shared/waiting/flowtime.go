@@ -23,8 +23,8 @@ type usageKey struct {
 	stamp uint64
 }
 
-// flowUsageTable records how long each flow has occupied one set of callees. It exists while any of the flows has waiting or
-// running calls.
+// flowUsageTable records how long each flow (group of callers) has occupied one set of callees. It exists while any of the
+// flows has waiting or running calls.
 type flowUsageTable struct {
 	usageTable
 	key      usageKey
@@ -38,7 +38,7 @@ type flowAccount struct {
 	account
 	flow  contract.Flow
 	table *flowUsageTable
-	// parts holds the flow's laneFlow in each lane that uses this usage table.
+	// parts holds the account's waiting calls, with one entry for each sub-queue that uses this usage table.
 	parts []*laneFlow
 	// index is the position in flowUsageTable.idle.
 	index int
@@ -81,7 +81,7 @@ func (q *Queue) usageTableFor(c *Call) *flowUsageTable {
 	return q.policy.usageTables[key]
 }
 
-// add links a new laneFlow to the account of its flow, and creates the account if necessary.
+// add links part to the usage account of its group of callers, and creates the account if necessary.
 func (l *flowUsageTable) add(part *laneFlow) {
 	a := l.accounts[part.flow.key]
 	if a == nil {
@@ -96,7 +96,7 @@ func (l *flowUsageTable) add(part *laneFlow) {
 	a.adjust(0)
 }
 
-// remove undoes add.
+// remove unlinks part from its usage account.
 func (l *flowUsageTable) remove(part *laneFlow) {
 	a := part.account
 	part.rotation.byTime.remove(part)
@@ -151,8 +151,8 @@ func (a *flowAccount) takePlace(c *Call) {
 	c.Request.ReleaseAtEnd(c.policy.place)
 }
 
-// Release stops charging the flow for the call. It changes the Machine's state like any other input. It is idempotent, and p
-// may be nil.
+// Release stops adding the call's running time to the usage of its group of callers. It changes the Machine's state like any
+// other input. It is idempotent, and p may be nil.
 func (p *Place) Release() {
 	if p != nil && p.account != nil {
 		p.account.adjust(-1)

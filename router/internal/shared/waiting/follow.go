@@ -16,9 +16,9 @@ func (q *Queue) followsActive(t *blockedCallee) bool {
 	return !q.callees.Open() && !q.callees.AllDrained() && (t.reason == Limit || t.reason == Paused && t.backlog)
 }
 
-// followsNewerList reports whether followsActive holds for t, and the callee is missing from a callee list that the queue
-// has not adopted yet. The next refresh then moves the lanes and removes t. The arbiter's answer Gone must not be applied
-// before that, since it would route each call separately.
+// followsNewerList reports whether the calls that wait for t can move to a new active callee in bulk, and t is missing from
+// a callee list that the queue has not adopted yet. The next refresh then moves the calls and removes t. The answer Gone
+// from the callee's router must not be applied before that, since it would route each call separately.
 func (q *Queue) followsNewerList(t *blockedCallee) bool {
 	return q.followsActive(t) && q.procedure.Callees().FindAt(t.callee.Member, t.callee.Stamp) == nil
 }
@@ -29,8 +29,8 @@ func (q *Queue) mayPassPause(callee *registry.Entry) bool {
 	return q.m.router.Calling(callee) || q.m.router.TakesCallbacks(q.callees, callee)
 }
 
-// followActive moves whole lanes to the callee that is active now. It runs before refreshBlocked, which would route the
-// calls of a departed callee one by one.
+// followActive moves waiting calls in bulk to the callee that is active now. It runs before refreshBlocked, which would
+// route the calls of a departed callee one by one.
 func (q *Queue) followActive() {
 	if q.callees.Open() {
 		return

@@ -25,11 +25,12 @@ type contender[P comparable] struct {
 	account *account
 }
 
-// Demand summarizes one procedure's credit requests for the InstanceArbiter of the callee's session.
+// Demand says how much of a callee session's capacity one procedure has reserved, and whether it needs more.
 type Demand struct {
-	// Held is the number of calls for which unsettled credits reserve capacity.
+	// Held is the number of calls for which capacity is reserved, because routers were allowed to send them.
 	Held int
-	// Waits is true if there are credit requests. Wants is true if they can use capacity for more calls than Held.
+	// Waits is true if any router has asked to send calls. Wants is true if the routers can use capacity for more calls than
+	// Held.
 	Waits, Wants bool
 }
 

@@ -82,7 +82,7 @@ func literalPrefix(key registry.ProcedureKey) string {
 }
 
 // markUnservedDirty schedules the queues of the URIs that have no callee and match the pattern key. It returns the paths on
-// which these queues wait for the answer to a recall.
+// which these queues wait for calls in flight to be delivered or returned.
 func (m *Machine) markUnservedDirty(key registry.ProcedureKey) (recalling []Path) {
 	start := literalPrefix(key)
 	ascendFrom(m.unserved, start, func(q *Queue) bool {

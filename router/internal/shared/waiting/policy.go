@@ -18,7 +18,7 @@ type policy struct {
 type policyState struct {
 	wait   limitedWait
 	member flowMember
-	// place is the Place for which the call's flow was last charged under queue.share: Time, or nil.
+	// place tracks the running time of the call's last delivery under queue.share: Time. It may be nil.
 	place *Place
 }
 
@@ -36,8 +36,8 @@ func settingsOf(pool *callsettings.Pool) callsettings.Queue {
 // HasPolicy reports whether the procedure has spec.queue.
 func (q *Queue) HasPolicy() bool { return q.policy != nil && q.policy.Queue != noPolicy }
 
-// adoptPolicy applies settings to the calls that enter a lane from now on. If they have changed, all calls must be
-// routed again, or the calls of one caller could be in two flows.
+// adoptPolicy applies settings to the calls that are queued or rerouted from now on. If they have changed, all calls must be
+// routed again, or the calls of one caller could be in two fairness groups.
 func (q *Queue) adoptPolicy(settings callsettings.Queue) {
 	if q.policy == nil {
 		if settings == noPolicy {
@@ -51,7 +51,7 @@ func (q *Queue) adoptPolicy(settings callsettings.Queue) {
 	q.policy.Queue = settings
 }
 
-// applyPolicy adds a call that has entered a lane to its fairness flow, and starts its queue timeout.
+// applyPolicy adds a newly queued or moved call to its fairness group, and starts its queue timeout.
 func (q *Queue) applyPolicy(c *Call) {
 	if c.policy != nil {
 		c.policy.place.Release() // the call may have been sent and returned
@@ -70,7 +70,7 @@ func (q *Queue) applyPolicy(c *Call) {
 	}
 }
 
-// releasePolicy undoes applyPolicy for a call that leaves its lane.
+// releasePolicy removes c from its fairness group and suspends its queue timeout, when c leaves its sub-queue.
 func (q *Queue) releasePolicy(c *Call) {
 	if c.policy != nil && q.policy != nil {
 		q.policy.leave(&c.policy.member)

@@ -24,13 +24,13 @@ type Queue struct {
 	dirty    bool
 
 	// Each waiting call is in exactly one lane, either in one of the following sets or in blockedCallee.lanes.
-	unrouted laneSet // calls in the state ForCallee
-	behind   laneSet // calls in the state Behind
+	unrouted laneSet // calls that wait to be routed, or for a reachable callee
+	behind   laneSet // calls that wait for their caller's earlier call to another procedure
 	// unsorted holds lanes that were moved to ForCallee as a whole, and whose classes may be outdated. No call is routed
 	// until it is empty, since it may contain an earlier call. It is empty unless rerouted is true.
 	unsorted laneSet
-	// shared holds the calls in ForRoom for which any callee will do. Every callee that is eligible for such a lane is
-	// blocked, and is asked for credits. So a new call can join the lane without checking the callees.
+	// shared holds the calls that wait for capacity at any of several callees. The queue is already requesting capacity from
+	// every callee eligible for them, so a new call of the same Class can join without checking the callees.
 	shared laneSet
 	// calls is the number of calls in each state.
 	calls [states]int
@@ -130,16 +130,16 @@ func (q *Queue) gather() bool {
 	m.gathered = q.procedure
 	recalling := m.markUnservedDirty(q.Key)
 	if len(recalling) > 0 {
-		// The URIs' queues move their calls only when their recalls are answered. A new recall on the same paths is answered
-		// later, so it makes this queue wait long enough.
+		// The URIs' queues move their calls only when their recalls (probes sent behind calls in flight) are answered. A new
+		// recall on the same paths is answered later, so it makes this queue wait long enough.
 		q.recallOn(recalling)
 	}
 	q.markDirty()
 	return true
 }
 
-// routeAll routes the calls in ForCallee in order, and stops early if a recall begins. It returns false if the step's work
-// budget runs out first.
+// routeAll routes the unrouted calls in order, and stops early if the queue must wait for calls in flight. It returns false
+// if the work budget of Machine.Step runs out first.
 func (q *Queue) routeAll() bool {
 	for {
 		if !q.sortRerouted() {
@@ -163,7 +163,7 @@ func (q *Queue) routeAll() bool {
 			c.needsCredit = true
 		}
 		q.route(c)
-		if q.recall != nil { // no call is sent until the recall is answered
+		if q.recall != nil { // wait until the calls in flight are delivered or returned
 			q.pass = 0
 			return true
 		}
@@ -186,7 +186,7 @@ func (q *Queue) firstUnrouted() (first *Call, bytes int) {
 	return first, bytes
 }
 
-// route sends c, or else moves it to the lane that matches its reason for waiting.
+// route sends c, or else moves it to the sub-queue that matches its reason for waiting.
 func (q *Queue) route(c *Call) {
 	key := c.Request.Resolve()
 	if key != q.Key {
@@ -238,7 +238,7 @@ func (q *Queue) awaitCallee(c *Call, why Reason) {
 	c.stalledIn = q.pass
 }
 
-// awaitRoom moves c to a lane in ForRoom, and requests credits for the full or paused callees that could receive it.
+// awaitRoom makes c wait for the full or paused callees that could receive it, and requests capacity from their routers.
 func (q *Queue) awaitRoom(c *Call, verdict Verdict) {
 	var t *blockedCallee
 	set := &q.shared

@@ -32,7 +32,7 @@ type Refusal struct {
 type refusalState struct {
 	// recall is set while calls in flight may still be returned. No call is sent meanwhile.
 	recall *recall
-	// needsRecall is true if a callee has become blocked since recallFrom last recalled the calls in flight.
+	// needsRecall is true if a callee was found unable to accept calls since recallFrom last probed for the calls in flight.
 	needsRecall bool
 	// notOwner is the router that last refused a call with NotOwner, or nil.
 	notOwner *registry.Member
@@ -63,14 +63,14 @@ func (m *Machine) Return(c *Call, called registry.ProcedureKey, refusal Refusal)
 	}
 }
 
-// Barred records that the router from has refused a call that has ended meanwhile. A recall is still needed, to make that
-// router accept later calls (see Bars).
+// Barred records that the router from has refused a call that has ended meanwhile. That router refuses later calls too (see
+// Bars), so it must still be sent the recall message that ends the refusals.
 func (m *Machine) Barred(key registry.ProcedureKey, from *registry.Member) {
 	m.queue(key).recallFrom(from)
 }
 
-// Recalled applies the answer to a recall of the calls in flight. through and to are the hashes of the routers on the
-// recall's Path. owns is true if the router to acts as the procedure's owner.
+// Recalled applies the confirmation that the calls up to number last on one Path were delivered or returned. through and to
+// are the hashes of the path's routers. owns is true if the router to acts as the procedure's owner.
 func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, owns bool) {
 	q := m.queues[key]
 	if q == nil {
@@ -193,8 +193,8 @@ func (q *Queue) recallFrom(from *registry.Member) {
 	q.recallOn(q.appendPaths(paths, from))
 }
 
-// recallFormerPath starts a recall if calls may be in flight through an owner that new calls bypass, so that new calls
-// cannot overtake them.
+// recallFormerPath makes the queue wait for calls that may be in flight through an owning router that new calls bypass, so
+// that new calls cannot overtake them.
 func (q *Queue) recallFormerPath() {
 	if q.procedure == nil {
 		return
@@ -213,7 +213,8 @@ func (q *Queue) recallFormerPath() {
 	q.recallOn(paths)
 }
 
-// recallOn sends a recall message behind the calls in flight on each of paths. The new recall replaces the current one.
+// recallOn sends a recall on each of paths: a probe whose answer shows that the calls before it were delivered or returned.
+// The new recall replaces the current one.
 func (q *Queue) recallOn(paths []Path) {
 	m := q.m
 	r := &recall{last: m.router.LastSent(), until: m.now.Add(OrderWait)}

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// routingState holds the callees and settings by which a queue's calls were assigned to lanes.
+// routingState holds the callees and settings by which a queue's calls were last routed.
 type routingState struct {
 	// procedure is nil if it has no callees. callees is never nil.
 	procedure *registry.Procedure
@@ -28,12 +28,12 @@ type routingState struct {
 	changedAt time.Time
 	// reachableSince is the time since which some callee has been reachable. It is zero if none is.
 	reachableSince time.Time
-	// gathered is the value of procedure when Queue.gather last ran.
+	// gathered is the pattern procedure for which Queue.gather last collected the calls from the queues of matching URIs.
 	gathered *registry.Procedure
 }
 
-// rules holds the settings that determine a call's lane, apart from the callees. When they change, all calls are routed
-// again.
+// rules holds the settings that affect the routing of waiting calls, apart from the callees. When they change, all calls are
+// routed again.
 type rules struct {
 	procedure *registry.Procedure
 	invoke    registry.Policy
@@ -61,7 +61,7 @@ func (q *Queue) invalidate() {
 	q.markDirty()
 }
 
-// refresh adopts the current callees, and routes those calls again whose lane may have become wrong.
+// refresh adopts the current callees, and reroutes the calls that may now be waiting for the wrong callee.
 func (q *Queue) refresh() {
 	m := q.m
 	list := registry.NoCallees
@@ -177,10 +177,10 @@ func (q *Queue) stillWaitsFor(l *lane, t *blockedCallee) bool {
 func (q *Queue) stillShared(l *lane) bool {
 	c := l.first()
 	if c.chain != (chainKey{}) {
-		return false // the call was chained to a single callee
+		return false // the call's order was tied to a single callee
 	}
 	if len(q.callees.Entries) == 1 && q.Blocked(q.callees.Entries[0].Stamp) != Limit {
-		return false // with a single callee, the call may have to join a chain
+		return false // with a single callee, the call may need ordering across procedures
 	}
 	return q.blockEligibleForClass(c, l.class, Limit)
 }

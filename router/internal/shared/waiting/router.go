@@ -19,15 +19,15 @@ type Router interface {
 	Closed(q *Queue)
 	// HoldBegan is called when a queue first holds a call because its procedure has no callee.
 	HoldBegan()
-	// Paused reports whether calls for callee must wait because of its registry.Standing, as during a handover.
+	// Paused reports whether calls for callee must wait although it is registered, as during a handover.
 	Paused(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool
 	// TakesCallbacks reports whether callee is finishing its open calls, and still receives new calls that these may have
 	// caused.
 	TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool
 	// Calling reports whether callee is connected to this router and has open calls as a caller.
 	Calling(callee *registry.Entry) bool
-	// Ask sends a credit request to the arbiter of a callee. An arbiter at this router may answer at once. Otherwise Ask
-	// returns the zero Credit, and the answer is passed to Machine.Credit later.
+	// Ask asks the callee's router, at, for permission to send waiting calls. If that is this router, it may answer at once.
+	// Otherwise Ask returns the zero Credit, and the answer is passed to Machine.Credit later.
 	Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t CreditRequest) Credit
 	// LastSent returns a number that is larger than that of every call in flight, and smaller than that
 	// of every call that is sent from now on.
@@ -75,7 +75,7 @@ type Request interface {
 type Selector interface {
 	// Resolve returns the procedure that gets the call now. Without one, it returns the exact URI.
 	Resolve() registry.ProcedureKey
-	// Class returns the properties that determine the call's lane, apart from its selection key.
+	// Class returns the properties by which a queue groups the call with similar calls, apart from its selection key.
 	Class(list *registry.CalleeList) Class
 	// Keyed reports whether the key of the call selects its callee, or the call names its callee.
 	Keyed(list *registry.CalleeList) bool

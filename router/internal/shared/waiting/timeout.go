@@ -47,7 +47,7 @@ func (w *limitedWait) before(other *limitedWait) bool {
 	return w.ends < other.ends || w.ends == other.ends && w.call.Position < other.call.Position
 }
 
-// stopwatch measures the time that a lane spends at a concurrency limit.
+// stopwatch measures how long the calls of one sub-queue have waited at a concurrency limit.
 type stopwatch struct {
 	waits indexedHeap[*limitedWait]
 	// elapsed is the time measured up to started. started is zero while the stopwatch is stopped.
@@ -94,11 +94,12 @@ func (t *blockedCallee) atLimit() bool {
 type timeouts struct {
 	// running holds exactly the stopwatches that are running and have calls, earliest deadline first.
 	running indexedHeap[*stopwatch]
-	// limitCounts covers all blocked callees of the queue. It controls the stopwatches of the lanes in Queue.shared.
+	// limitCounts covers all callees that the queue waits for. It decides whether the queue timeout runs for the calls that
+	// any callee may receive.
 	limitCounts
 }
 
-// beginWait starts or resumes the queue timeout of a call that has entered a lane in ForRoom.
+// beginWait starts or resumes the queue timeout of a call that begins to wait for a full or paused callee.
 func (q *Queue) beginWait(w *limitedWait, allowed time.Duration) {
 	if allowed == callsettings.Unbounded {
 		return
@@ -138,7 +139,8 @@ func (c *Call) Deadline() (time.Time, bool) {
 	return w.watch.started.Add(w.ends - w.watch.elapsed), true
 }
 
-// limitsOf returns the limitCounts of the blocked callees that l waits for.
+// limitsOf counts how many of the callees that l waits for seem to be at their concurrency limit, and how many are
+// unconfirmed.
 func (q *Queue) limitsOf(l *lane) (limits limitCounts) {
 	switch {
 	case l.state != ForRoom:
@@ -150,7 +152,7 @@ func (q *Queue) limitsOf(l *lane) (limits limitCounts) {
 	return limits
 }
 
-// retime starts or stops the stopwatch of a lane, and updates its deadline.
+// retime starts or stops the clock for the queue timeouts of the calls in l, and updates the earliest deadline.
 func (q *Queue) retime(l *lane) {
 	s := l.watch
 	if s == nil {

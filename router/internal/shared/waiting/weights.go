@@ -12,14 +12,15 @@ import (
 // A new claim begins at a random point of its stride. Otherwise all arbiters of a large pool would serve the same
 // router at the same time, and a router with few flows would get nothing for the duration of many calls.
 
-// phases is the number of distinct random offsets at which a new claim can begin within its stride.
+// phases is the number of distinct random offsets at which a newly waiting router can begin in stride scheduling.
 const phases = 1 << 16
 
 // stride returns the virtual time by which one call advances the claim: 1 divided by the router's number of flows. A router
 // of 0.7.0 reports no flows, and is treated as one flow.
 func (c *claim[R]) stride() float64 { return 1 / float64(max(1, c.Flows)) }
 
-// sharesByFlows reports whether routers are served in proportion to their flows, and not by the age of their calls.
+// sharesByFlows reports whether routers are served in proportion to their number of waiting fairness groups, and not by the
+// age of their calls.
 func (a *Arbiter[R]) sharesByFlows() bool {
 	return slices.ContainsFunc(a.claims, func(c *claim[R]) bool { return c.Flows > 0 })
 }
@@ -39,8 +40,8 @@ func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
 
 // share divides the callee's free places among the waiting routers, and returns the number for each entry of a.claims.
 //
-// A claim whose credit is in transit gets a part too, which stays free until it has settled that credit. Otherwise
-// short calls would go to the nearest router, whatever its weight.
+// A router whose last permission to send is still in transit gets a part too, which stays free until the router reports
+// back. Otherwise short calls would go to the nearest router, whatever its weight.
 func (a *Arbiter[R]) share(free int, now time.Time) []int {
 	parts := make([]int, len(a.claims))
 	due := func(i int) float64 { return a.claims[i].due + float64(parts[i])*a.claims[i].stride() }
@@ -65,8 +66,8 @@ func (a *Arbiter[R]) share(free int, now time.Time) []int {
 	return parts
 }
 
-// demand returns how many more of the callee's places the router can use. It returns 0 for a router that is slow to settle
-// its credit.
+// demand returns for how many more calls the router can use capacity at the callee. It returns 0 for a router that is slow
+// to report back after its last permission to send.
 func (c *claim[R]) demand(now time.Time) int {
 	if !c.credited {
 		return 2*c.Calls + spareCalls
@@ -78,7 +79,7 @@ func (c *claim[R]) demand(now time.Time) int {
 	return c.Calls - c.held()
 }
 
-// charge advances c.due by one stride for each call of the claim's new credit.
+// charge postpones the router's next turn (c.due) in proportion to the number of calls that it was just allowed to send.
 func (a *Arbiter[R]) charge(c *claim[R]) {
 	calls := min(c.reserved, c.Calls)
 	a.round = max(a.round, c.due+float64(calls-1)*c.stride())

@@ -29,7 +29,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Wait is the timeout for a router's answer to a barrier.
+// Wait is how long to wait for another router to confirm that it has handled earlier frames and published its pending meta
+// events.
 const Wait = time.Second
 
 // Conditions are flags that make the receiver of a barrier wait for more than its pending meta events before it answers.
@@ -72,7 +73,8 @@ type Config struct {
 	AfterSubscribed func(f func())
 }
 
-// Barriers sends and answers the barriers of one router. It is safe for concurrent use.
+// Barriers sends and answers one router's barriers: frames that the receiver answers once it has handled all earlier calls
+// and events, and published its pending meta events. It is safe for concurrent use.
 type Barriers struct {
 	config Config
 

@@ -39,8 +39,8 @@ type arbiter struct {
 
 	mu sync.Mutex
 	waiting.Arbiter[*registry.Member]
-	// backingOff is true if the callee has refused a call although it appeared to have capacity. The arbiter then grants no
-	// credits until the callee reports free capacity, or until the next poll.
+	// backingOff is true if the callee has refused a call although it appeared to have capacity. No router is then allowed
+	// to send waiting calls until the callee reports free capacity, or until the next periodic check (pollArbiters).
 	backingOff bool
 	removed    bool
 	// instance is the instanceConcurrency limit that this registration shares with others. It is nil without such a limit,
@@ -61,7 +61,8 @@ func (s *arbiters) find(key calleeKey) *arbiter {
 	return a
 }
 
-// lockArbiter returns the arbiter of the local callee key with its mutex locked, and creates the arbiter if needed.
+// lockArbiter returns the arbiter that divides the capacity of the local callee key among the routers, with its mutex
+// locked. It creates the arbiter if needed.
 func (x *Router) lockArbiter(key calleeKey) *arbiter {
 	s := &x.arbiters
 	a := s.find(key)
@@ -89,8 +90,8 @@ func (x *Router) lockArbiter(key calleeKey) *arbiter {
 	return a
 }
 
-// pollArbiters runs periodically. It removes idle arbiters, and lets the others grant credits for free capacity that their
-// callees have not reported.
+// pollArbiters periodically checks the local callees for free capacity that they have not reported, and offers it to the
+// routers with waiting calls. It also removes the idle entries of x.arbiters.
 func (x *Router) pollArbiters() {
 	s := &x.arbiters
 	now := x.clock.Now()
@@ -150,7 +151,7 @@ func (x *Router) roomAt(a *arbiter) (int, waiting.Reason) {
 func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	v := p.Callees()
 	switch {
-	// Callbacks during a handover bypass the arbiter, which grants no credits for a paused callee.
+	// Callbacks during a handover skip the capacity reservation, because none is granted for a paused callee.
 	case v.Guarded && takesCallbacks(v, e):
 		return x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	case x.paused(p, v, e):
@@ -196,8 +197,8 @@ func (x *Router) sendCreditRequest(via *backlog.Via, at *registry.Member, key ca
 	return waiting.Credit{}
 }
 
-// askArbiter passes a credit request of the router from to the arbiter of the local callee key. It returns any credit that
-// the arbiter then grants to this router.
+// askArbiter records the request of the router from to send waiting calls to the local callee key, and redistributes that
+// callee's free capacity. It returns this router's own share, if any.
 func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Member, t waiting.CreditRequest) waiting.Credit {
 	a := x.lockArbiter(key)
 	defer a.mu.Unlock()
@@ -253,8 +254,8 @@ func (x *Router) onCredit(via *backlog.Via, from *registry.Member, credit wire.C
 	x.useCredit(via, from, calleeKey{credit.Procedure.ID, credit.Callee}, credit.Credit)
 }
 
-// useCredit passes a credit for the callee key, granted by the router from, to the queue of waiting calls. from may be this
-// router. If the queue no longer exists, the credit request is withdrawn.
+// useCredit passes a permission to send calls to the callee key, granted by the router from, to the queue of waiting calls.
+// from may be this router. If the queue no longer exists, the request for capacity is withdrawn.
 func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKey, credit waiting.Credit) {
 	if credit == (waiting.Credit{}) {
 		return

@@ -20,16 +20,16 @@ import (
 const AuditInterval = time.Second
 
 type audits struct {
-	// scheduled is true while the timer for the next audit is set. That is the case while a local callee has a call from
-	// another router, except during an audit.
+	// scheduled is true while the timer for the next check for lost cancellations is set. That is the case while a local
+	// callee has a call from another router, except during a check.
 	scheduled atomic.Bool
 
 	mu sync.Mutex
-	// found holds the calls from other routers that were open at the last audit.
+	// found holds the calls from other routers that were open at the last check for lost cancellations.
 	found map[remoteCall]bool
 }
 
-// auditLater schedules an audit after a call from another router was delivered.
+// auditLater schedules a check for lost cancellations, after a call from another router was delivered.
 func (x *Router) auditLater() {
 	a := &x.audits
 	if a.scheduled.Load() || a.scheduled.Swap(true) { // the Load avoids a write to shared memory for most calls
@@ -81,8 +81,8 @@ func (x *Router) audit() {
 	}
 }
 
-// onAudit replies with those of the audited calls that have ended. For calls that were canceled with mode Kill and are still
-// unanswered, it repeats the cancellation.
+// onAudit tells a callee's router which of the calls that it asks about have ended. For calls that were canceled with mode
+// Kill and are still unanswered, it repeats the cancellation.
 func (x *Router) onAudit(from *registry.Member, audit wire.Audit) {
 	var over wire.Numbers
 	for call := range audit.Calls.All {

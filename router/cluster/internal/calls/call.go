@@ -41,8 +41,8 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 // sendAtOnce is the fast path. It reports whether the call was sent or answered without a queue.
 func (x *Router) sendAtOnce(r *routing) bool {
 	if !x.Alone {
-		// A new queue must not recall the calls in flight between this call's check for a queue and its sending; see
-		// lastSent.
+		// Hold the lock from the check for a queue until the call is sent. Otherwise a new queue that waits for the calls in
+		// flight could miss this call; see lastSent.
 		sending := &x.sending[r.via.Number()%uint32(len(x.sending))]
 		sending.RLock()
 		defer sending.RUnlock()
@@ -134,7 +134,8 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 	return x.askOwner(r)
 }
 
-// sendToOwner sends a call to the owner of the slot, which chooses the callee.
+// sendToOwner sends a call to the router that owns s, the hash bucket of the call's procedure. That router chooses the
+// callee.
 func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	owner := s.Owner.Load()
 	if owner == nil || owner == x.self || !owner.Up.Load() {

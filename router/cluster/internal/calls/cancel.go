@@ -69,9 +69,8 @@ func (x *Router) cancellation(call uint64, procedure wamp.ID, at *registry.Membe
 	return cancel
 }
 
-// onCancel interrupts the callee if it is here. The owner of a rotation does not store which
-// callees got the calls that it forwarded. So it forwards the cancellation to all routers that may
-// have the call, unless the frame names one.
+// onCancel interrupts the callee if it is local. A router that has forwarded calls as their procedure's owner does not store
+// which callees got them. So it forwards the cancellation to all routers that may have the call, unless the frame names one.
 func (x *Router) onCancel(via *backlog.Via, from *registry.Member, cancel wire.Cancel) {
 	origin := x.table.Member(cancel.Origin)
 	if origin == nil {

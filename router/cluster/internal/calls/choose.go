@@ -96,8 +96,8 @@ func (x *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *re
 	case v.Open() && !r.Keyed(v) && len(v.Entries) > 1:
 		return waiting.Limit
 	}
-	// The call needs a credit, and the callee's router has not answered yet; its answer will correct the reason. Busy is the
-	// safe guess: it moves no key to another callee, and keeps the order across procedures.
+	// The call needs permission from the callee's router, which has not answered yet; its answer will correct the reason.
+	// Busy is the safe guess: it moves no key to another callee, and keeps the order across procedures.
 	return waiting.Busy
 }
 
@@ -171,8 +171,8 @@ func (r *routing) Class(v *registry.CalleeList) waiting.Class {
 	}
 	declined := r.skip.Tried
 	if !slices.IsSorted(declined) {
-		// Sort the stamps, or calls that the same callees declined in different orders would get separate lanes in the
-		// queue, which scans all its lanes.
+		// Sort the callees' IDs, or calls that the same callees declined in different orders would get separate sub-queues,
+		// all of which the queue has to scan.
 		declined = slices.Sorted(slices.Values(declined))
 	}
 	return waiting.Class{Declined: string(wire.SkipsOf(&registry.Skip{Tried: declined})), Lost: r.lost > 0, Group: r.group(v)}
@@ -239,8 +239,8 @@ func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routi
 	return registry.Owner
 }
 
-// rotateLocally sends r to the next callee in this router's own rotation. If a callee on another router later refuses the
-// call, the rotation is not moved back.
+// rotateLocally sends r to the next callee in this router's own round-robin order. If a callee on another router later
+// refuses the call, the round-robin cursor is not moved back.
 func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	return r.rotate(p, func() waiting.Verdict {
 		rotation := p.EnsureRotation()

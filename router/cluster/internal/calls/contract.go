@@ -32,8 +32,8 @@ type Callee interface {
 	// Load returns the number of a registration's open calls, including calls queued at the callee, and its concurrency
 	// limit, or 0 if it has none.
 	Load(registration wamp.ID) (open, limit int)
-	// Release writes the INVOCATION of a call that was held back because of Delivery.Early. The restrictions of Deliver
-	// apply.
+	// Release writes the INVOCATION of a call that was held back until its caller's earlier calls had arrived
+	// (Delivery.Early). Like Deliver, it never blocks and must not call the cluster.
 	Release(registration wamp.ID, c Caller)
 	// WaitRoom blocks until the outbound queue has room or the session is closed.
 	WaitRoom(ctx context.Context) error

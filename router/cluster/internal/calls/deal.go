@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// rotateByOwner has the procedure's owner, which may be this router, choose the next callee of the cluster-wide rotation for
-// r.
+// rotateByOwner lets the router that owns p, which may be this router, choose the callee for r in cluster-wide round-robin
+// order.
 func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	if x.table.InMinority.Load() {
 		x.refuseInMinority(r)
@@ -29,7 +29,8 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 			return verdict
 		}
 	}
-	// If this router is the owner, leave the check of the epoch to deal, to avoid reading the clock twice.
+	// If this router is listed as the owner, let x.deal check that the ownership is still valid, to avoid reading the clock
+	// twice.
 	if p.Slot.Owner.Load() != x.self && x.OwnedEpoch(p.Slot) == 0 {
 		return waiting.Verdict{Reason: x.sendToOwner(p.Slot, r)}
 	}
@@ -41,8 +42,8 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 	return result
 }
 
-// deal chooses the next callee for r and sends the call to it, as the owner of the procedure's slot. origin is the caller's
-// router. call is the call's number at origin, and is used only if origin is another router.
+// deal chooses the next callee for r and sends the call to it, as the router that owns p. origin is the caller's router.
+// call is the call's number at origin, and is used only if origin is another router.
 func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {
 	d := dealing{origin: origin, call: call}
 	return r.rotate(p, func() waiting.Verdict { return x.dealTurn(p, r, &d) })
@@ -173,7 +174,8 @@ func (x *Router) refuseInMinority(r *routing) {
 	r.fail(refused.URI, refused.Message)
 }
 
-// OwnedEpoch returns the epoch in which this router owns the slot, or 0.
+// OwnedEpoch returns the epoch (ownership generation) in which this router owns the hash bucket s of procedures, or 0 if it
+// does not own s.
 func (x *Router) OwnedEpoch(s *registry.Slot) uint64 {
 	if s.Active.Load() == 0 {
 		return 0 // avoids reading the clock

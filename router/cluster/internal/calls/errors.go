@@ -92,7 +92,8 @@ func (x *Router) failTimeout(r *routing) {
 // wamp.error.canceled instead, since that callee may have executed the call.
 func (r *routing) fail(uri, text string) { r.caller.Answer(r.failure(uri, text)) }
 
-// failure builds the ERROR that fail sends.
+// failure builds the ERROR for a call that fails with uri and text. It is wamp.error.canceled if an earlier attempt was
+// lost.
 func (r *routing) failure(uri, text string) *Answer {
 	if r.lost > 0 {
 		uri = wamp.ErrCanceled

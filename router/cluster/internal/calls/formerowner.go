@@ -51,8 +51,8 @@ func noteOwner(p *registry.Procedure, owner *registry.Member) {
 	}
 }
 
-// formerOwner returns an owner through which earlier calls of p were sent and new calls no longer go, or nil. Calls may
-// still be in flight on that path, until a queue has recalled them.
+// formerOwner returns a router that forwarded earlier calls of p as its owner, and that new calls bypass, or nil. Calls may
+// be in flight on that path until a queue has confirmed that they were delivered or returned.
 func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	if flaw.Is(flaw.NoFormerPath) {
 		return nil

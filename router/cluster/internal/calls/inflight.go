@@ -92,7 +92,8 @@ func (o *openCalls) take(call uint64) (openCall, bool) {
 	return c, ok
 }
 
-// remove is like take, but package ordering still treats the call as in flight, until departure.End is called.
+// remove removes a call and returns it. Unlike with take, package ordering still treats the call as in flight, until
+// sentCall.End is called.
 func (o *openCalls) remove(call uint64) (openCall, bool) {
 	s := &o.shards[call%openShards]
 	s.Lock()
@@ -139,7 +140,8 @@ func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Membe
 	r.caller.Sent(request.Number)
 }
 
-// endSend completes beginSend. It reports false if the call was not sent, and must be routed elsewhere.
+// endSend finishes sending a call to the router to; sent is true if the link accepted the frame. It returns false if the
+// call was not sent, and must be routed elsewhere.
 func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bool) bool {
 	if r.order != nil {
 		r.order.paths.Sent()

@@ -7,8 +7,8 @@ import (
 
 // The methods here let the simulation look into a Router.
 
-// SetWaitingHooks sets two callbacks, either of which may be nil. holdBegan is cluster.Config.CallHeld. afterStep is called
-// after each step of a realm's queues, so that tests can check them.
+// SetWaitingHooks sets two callbacks, either of which may be nil. holdBegan is called when the first call of a URI begins to
+// wait for a callee to register. afterStep is called after each waiting.Machine.Step, so that tests can check the queues.
 func (x *Router) SetWaitingHooks(holdBegan func(), afterStep func(*waiting.Machine)) {
 	x.queued.holdBegan = holdBegan
 	x.queued.afterStep = afterStep

@@ -42,12 +42,14 @@ type instance struct {
 	// load returns a registration's open calls and concurrency limit; it is Callee.Load.
 	load func(wamp.ID) (open, limit int)
 	now  func() time.Time
-	// arbiters counts the arbiters that refer to this instance. The instance is deleted when it reaches 0.
+	// arbiters is a reference count, with one reference for each registration whose arbiter uses this limit. The instance is
+	// deleted when it reaches 0.
 	arbiters int
 
 	mu sync.Mutex
 	waiting.InstanceArbiter[*arbiter]
-	// sharingTime holds this instance's arbiters whose procedures declare queue.share: Time.
+	// sharingTime holds the arbiters (per-registration schedulers) under this limit whose procedures declare queue.share:
+	// Time.
 	sharingTime map[*arbiter]bool
 }
 
@@ -86,8 +88,8 @@ func (s *instances) assign(x *Router, a *arbiter, v *registry.CalleeList, e *reg
 	a.instance.arbiters++
 }
 
-// release detaches a from a.instance, if that is set. The instance's other arbiters get a's capacity at the next poll at the
-// latest. a.mu must be held.
+// release removes a's registration from the instanceConcurrency limit that it shares, if any. The session's other
+// registrations can use its share of that limit by the next periodic check (pollArbiters). a.mu must be held.
 func (s *instances) release(a *arbiter) {
 	in := a.instance
 	if in == nil {
@@ -106,8 +108,8 @@ func (s *instances) release(a *arbiter) {
 	}
 }
 
-// lock locks the instance while a admits calls or grants credits. It takes the results of Router.roomAt, room and why, and
-// returns them reduced to a's share of instanceConcurrency.
+// lock locks the shared instanceConcurrency state while a admits calls or reserves capacity. room is how many more calls a's
+// callee accepts, and why is the reason if that is 0. lock returns both, adjusted to a's share of the limit.
 func (in *instance) lock(a *arbiter, room int, why waiting.Reason) (int, waiting.Reason) {
 	in.mu.Lock()
 	own := in.update(a, why)
@@ -121,8 +123,8 @@ func (in *instance) lock(a *arbiter, room int, why waiting.Reason) (int, waiting
 	return room, 0
 }
 
-// unlock unlocks the instance, and wakes the arbiters that are next to get capacity. Their mutexes come before the
-// instance's in the lock order, so they run on another goroutine.
+// unlock unlocks the instance, and offers its free capacity to the registrations that are next. Their mutexes come before
+// the instance's in the lock order, so that happens on another goroutine.
 func (in *instance) unlock(x *Router, a *arbiter, why waiting.Reason) {
 	in.update(a, why)
 	due := in.Due()
@@ -138,7 +140,7 @@ func (in *instance) unlock(x *Router, a *arbiter, why waiting.Reason) {
 }
 
 // callEnded offers the capacity that an ended call of procedure has freed to the instance's waiting procedures. procedure
-// need not have an arbiter. in may be nil.
+// itself need not have waiting calls. in may be nil.
 func (in *instance) callEnded(x *Router, via *backlog.Via, procedure wamp.ID) {
 	if in == nil {
 		return

@@ -53,8 +53,8 @@ func (b *balancer) reorder(p *registry.Procedure, stamp uint64) {
 	b.order.Update(stamp, func(e *registry.Entry) registry.Load { return b.load(p, e) })
 }
 
-// balancerOf returns p's balancer for the current ownership epoch, and creates it if needed. Loads from an earlier epoch are
-// discarded, since other owners have sent calls meanwhile.
+// balancerOf returns the table of callee loads for this router's current period as the owner of p, and creates it if needed.
+// Loads from an earlier period are discarded, since other owners have sent calls meanwhile.
 func (x *Router) balancerOf(p *registry.Procedure) *balancer {
 	b, _ := p.Balancer.(*balancer)
 	epoch := p.Slot.Active.Load()

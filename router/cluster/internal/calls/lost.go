@@ -151,7 +151,8 @@ func (x *Router) answerLostLookup(c callRecord, text string) {
 	})
 }
 
-// lossPause is the delay that answerUnreachable adds for each earlier loss of the same call.
+// lossPause is the back-off per earlier loss of a call, before the call is failed because its callee's router is
+// unreachable.
 const lossPause = 250 * time.Millisecond
 
 // answerUnreachable fails a call that an owner has forwarded to a router which this router cannot reach. While a split

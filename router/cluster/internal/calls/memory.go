@@ -11,7 +11,7 @@ import (
 const (
 	// CopyOverhead is the number of bytes charged for a copy of a call in addition to its payload and details.
 	CopyOverhead = 256
-	// waitOverhead is the size of the routing and the waitState of a waiting call, beyond CopyOverhead.
+	// waitOverhead is the number of bytes charged for the bookkeeping of a waiting call, in addition to CopyOverhead.
 	waitOverhead = 768
 	// queueOverhead is the number of bytes charged for a minimal waiting.Queue and its map entries, not counting its URI.
 	queueOverhead = 1280

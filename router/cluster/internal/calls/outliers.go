@@ -31,7 +31,8 @@ type CalleeHealth struct {
 	// unlisted counts the consecutive failures that are not in outlierDetection.errors. It keeps counting during an ejection
 	// for listed errors, since the callee may still get calls then.
 	unlisted int
-	// unavailable is true if the callee would be ejected even without outlierDetection.errors.
+	// unavailable is true if the callee's failures suffice to eject it even without counting the errors listed in
+	// outlierDetection.errors.
 	unavailable bool
 
 	// publishing serializes the writes of the ejection to the callee's record, so that no late write follows the ejection's
@@ -75,8 +76,8 @@ func (h *CalleeHealth) NoteListedError() {
 	h.listed = true
 }
 
-// countUnlisted updates h.unlisted for a failed call, and reports whether this failure would eject the callee without
-// outlierDetection.errors. It must be called before fail.
+// countUnlisted counts a consecutive failed call, or resets the count if its error is listed in outlierDetection.errors. It
+// reports whether this failure would eject the callee without that list. It must be called before fail.
 func (h *CalleeHealth) countUnlisted(period uint32, d *registry.OutlierDetection) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -135,7 +136,7 @@ func (h *CalleeHealth) readmit(now time.Time) {
 	h.unavailable = false
 }
 
-// publish writes to the callee's record that it is ejected until the given time. A zero time ends the ejection.
+// publish writes to the callee's registry entry that it is ejected until the given time. A zero time ends the ejection.
 func (h *CalleeHealth) publish(x *Router, callee registry.Record, until time.Time) {
 	h.publishing.Lock()
 	defer h.publishing.Unlock()
@@ -146,7 +147,8 @@ func (h *CalleeHealth) publish(x *Router, callee registry.Record, until time.Tim
 	x.Eject(&callee, until)
 }
 
-// publishUnavailable sets EjectedAsUnavailable in the callee's record, if the callee is still ejected.
+// publishUnavailable writes to the callee's registry entry that it would be ejected even without outlierDetection.errors, if
+// the callee is still ejected.
 func (h *CalleeHealth) publishUnavailable(x *Router, callee registry.Record) {
 	h.publishing.Lock()
 	defer h.publishing.Unlock()

@@ -54,8 +54,9 @@ func takesCallbacks(v *registry.CalleeList, e *registry.Entry) bool {
 	return finishing(v, e) && v.Tenure(e).Callbacks
 }
 
-// AdmittedAsCallback is like Admitted, for a callee in a handover that still accepts calls from other services, because its
-// open calls may be waiting for them.
+// AdmittedAsCallback reports whether a callee in a handover may still get this call, and returns its election term. Such a
+// callee accepts calls from other services, because its open calls may be waiting for them. The locking rule of Admitted
+// applies.
 func (d *Delivery) AdmittedAsCallback() (term uint64, ok bool) {
 	v := d.procedure.Callees()
 	e := v.FindLocal(d.Stamp)

@@ -69,7 +69,7 @@ func (queues *realmQueues) lock(via *backlog.Via) {
 	queues.begin(via)
 }
 
-// tryLock is lock, but reports false instead of waiting.
+// tryLock locks mu and applies the deferred inputs, or returns false at once if mu is held.
 func (queues *realmQueues) tryLock(via *backlog.Via) bool {
 	if !queues.mu.TryLock() {
 		return false
@@ -166,7 +166,7 @@ func (x *Router) hasQueue(procedure wamp.ID) bool {
 }
 
 // wait puts a new call into its queue. If there is no memory for the call, it returns a Waiter instead, which never happens
-// if r.must is set.
+// if r.mayExceedBudget is set.
 func (x *Router) wait(r routing) Waiter {
 	queues := x.queuesOf(r.realm)
 	queues.lock(r.via)
@@ -247,8 +247,8 @@ func (queues *realmQueues) eachQueue(f func(*waiting.Queue)) {
 	}
 }
 
-// listChanged wakes the waiting calls that a change of p's callees affects. It is called within a step of the control
-// protocol, so it only schedules the work.
+// listChanged wakes the waiting calls that a change of p's callees affects. It is called while package control updates the
+// registry, so it only schedules the work.
 func (x *Router) listChanged(p *registry.Procedure) {
 	x.wakeArbiters(p)
 	if x.queued.queueCount.Load() == 0 {
@@ -338,8 +338,8 @@ func (x *Router) EachQueue(f func(*waiting.Queue)) {
 	}
 }
 
-// calleesChanged wakes the waiting calls that a change of p's callees affects. If p is a service's candidate list, it wakes
-// the calls of all the service's procedures, which it looks up outside of the control step.
+// calleesChanged wakes the waiting calls that a change of p's callees affects. If p lists the instances of a service, it
+// wakes the calls of all the service's procedures. It looks those up asynchronously, outside of the registry update.
 func (x *Router) calleesChanged(p *registry.Procedure) {
 	if !p.Key.IsService() {
 		x.listChanged(p)

@@ -29,7 +29,7 @@ type Call struct {
 	// Must is true if the call may be copied even when the budget Caller.Memory is used up, because a copy already exists or
 	// the call cannot wait in its connection.
 	Must bool
-	// MaxAttempts is a copy of Settings.MaxAttempts.
+	// MaxAttempts is how many times an idempotent call may be attempted. It is copied from Settings.
 	MaxAttempts uint8
 	described   registry.RegistrationFlags // the flags for which Describe has been called
 	// Timeout is CALL.Options.timeout, or the declared timeout, in milliseconds. 0 means none. It
@@ -103,7 +103,7 @@ type callRecord struct {
 	// trafficPosition determines the call's spec.traffic group; see registry.Skip.Position. It is assigned once, so a
 	// refused call keeps its group.
 	trafficPosition uint16
-	// described holds the registration flags for which describe has been called.
+	// described holds the callees' registration flags, such as DiscloseCaller, for which the call has already been prepared.
 	described registry.RegistrationFlags
 	state     callState
 }

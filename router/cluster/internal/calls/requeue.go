@@ -40,7 +40,7 @@ func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
 	default:
 		queues.machine.Return(queues.prepare(r), r.called(), refusal)
 	}
-	queues.keep(r) // cannot fail, since r.must is set
+	queues.keep(r) // cannot fail, since r.mayExceedBudget is set
 }
 
 // requeue locks the realm's queues and puts r back into its queue. It may block on the mutex.

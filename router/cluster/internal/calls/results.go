@@ -85,7 +85,8 @@ func (s *answerStream) count(c *remoteCaller, a *Answer) {
 	}
 }
 
-// room returns nil if fewer than answerWindow bytes are unacknowledged, and otherwise a Waiter.
+// room returns nil if the callee may send more progressive results, or a Waiter if answerWindow bytes or more are
+// unacknowledged.
 func (s *answerStream) room() Waiter {
 	s.mu.Lock()
 	defer s.mu.Unlock()

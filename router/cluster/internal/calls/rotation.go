@@ -61,7 +61,8 @@ func (r *routing) leaveRotation(p *registry.Procedure) {
 	r.converted = nil
 }
 
-// rotate runs choice with RotationMu held, and repeats it as long as it sets r.interrupted.
+// rotate runs choice, which picks a round-robin callee, with RotationMu held. It repeats choice if that had to release the
+// mutex before the call had a callee.
 func (r *routing) rotate(p *registry.Procedure, choice func() waiting.Verdict) waiting.Verdict {
 	defer r.leaveRotation(p)
 	for {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// RouteWait is how long a call waits while no callee, or no owner of its rotation, can be reached.
+	// RouteWait is how long a call waits while no callee can be reached, or the router that must choose the callee cannot.
 	RouteWait = waiting.RouteWait
 	// RoutePause is the polling interval for retries that no event can trigger.
 	RoutePause = 5 * time.Millisecond
@@ -36,8 +36,8 @@ type Router struct {
 	open    openCalls
 	queued  allQueues
 	sending sendLocks
-	// ownerLookups holds, for each slot, the last procedure whose call was sent to the owner for lack of a known callee; see
-	// formerowner.go.
+	// ownerLookups holds, for each hash bucket of procedures, the last procedure whose call was sent to the owning router
+	// because this router knew no callee; see formerowner.go.
 	ownerLookups [registry.SlotCount]atomic.Pointer[ownerLookup]
 
 	// State for the procedures that this router owns.
@@ -86,7 +86,8 @@ type Clock interface {
 	AfterFunc(d time.Duration, f func())
 }
 
-// New returns the Router for a table. pending is cluster.Host.Pending.
+// New returns a Router that finds callees in t. pending must call its argument for each call that a local callee has not
+// answered.
 func New(self *registry.Member, t *registry.Table, c Clock, pending func(func(Callee, Caller))) *Router {
 	x := &Router{self: self, table: t, clock: c, Random: rand.IntN, pending: pending}
 	x.ordering = ordering.NewKeeper(self, t, c, &x.last)

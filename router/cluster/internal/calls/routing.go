@@ -13,8 +13,8 @@ import (
 
 // routing holds a call's state and content while a callee is chosen for it, or while it is queued.
 //
-// Until the method own has copied them, uri, details and payload point into the message or frame that carried the call.
-// Until then, the struct must not outlive the function that received the call.
+// Until copyContent has copied them, uri, details and payload point into the message or frame that carried the call. Until
+// then, the struct must not outlive the function that received the call.
 type routing struct {
 	// callRecord is the zero value if the caller is on another router.
 	callRecord
@@ -40,8 +40,9 @@ type routing struct {
 	original *Call
 	// via is the connection that the current goroutine reads, or nil.
 	via *backlog.Via
-	// role, behind and number are copied from the wire.Request that carried the call, and are zero without one. If a local
-	// callee hands the call back, number is Delivery.number.
+	// role is the caller's role, behind identifies the earlier calls that must arrive first, and number is the call's number
+	// at its caller's router. They are zero unless the call came in a wire.Request. If a local callee hands the call back,
+	// number is Delivery.number.
 	role   []byte
 	behind wire.Marks
 	number uint64
@@ -120,8 +121,8 @@ func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
 	}
 }
 
-// describeFor runs Call.Describe for those registration flags in flags for which it has not run yet. It returns a Waiter if
-// the call cannot be sent yet.
+// describeFor lets the caller's dealer prepare the call for those registration flags, such as DiscloseCaller, for which it
+// has not done so yet. It returns a Waiter if the call cannot be sent yet.
 func (r *routing) describeFor(flags registry.RegistrationFlags, settings *callsettings.Settings) Waiter {
 	missing := flags &^ r.described
 	if missing == 0 || r.describe == nil {

@@ -9,8 +9,8 @@ import (
 // This file tells package waiting how long calls occupy places in a callee's concurrency limit, for queue.share: Time.
 
 // ReleaseAtEnd implements waiting.Request: it releases p when the call ends. The dealer answers the call before it reports
-// the callee's free capacity, and the queue's inputs keep their order. So p is released before the credit for that capacity
-// arrives.
+// the callee's free capacity, and the queue's inputs keep their order. So p is released before the queue is allowed to use
+// that capacity.
 func (r *routing) ReleaseAtEnd(p *waiting.Place) {
 	queues := r.wait.queues
 	r.dealerCall().WhenEnded(func() { queues.post(p.Release) })
@@ -26,8 +26,8 @@ func (a *arbiter) chargeRouters(x *Router, callee contract.Callee) {
 	}, x.clock.Now())
 }
 
-// isCharged reports whether a still accounts for the time of running calls, so that it must be kept even without credit
-// requests. a.mu must be held.
+// isCharged reports whether a still accounts for the time of running calls, so that it must be kept even if no call waits.
+// a.mu must be held.
 func (a *arbiter) isCharged() bool { return a.Charges() || a.chargedCalls > 0 }
 
 // chargeProcedure updates the record of how much of the instance's time a's procedure has used. Time is tracked for all

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// onTurn delivers a call whose callee an owner has chosen.
+// onTurn delivers a call for which the router that owns the procedure has chosen a local callee.
 func (x *Router) onTurn(f *wire.Frame) {
 	turn := f.Turn()
 	origin := x.table.Member(turn.Origin)

@@ -30,22 +30,23 @@ type Keeper struct {
 	self  *registry.Member
 	table *registry.Table
 	clock Clock
-	// numbers is the counter that numbers this router's calls and marks. It only grows, so the arrival of a mark also covers
-	// all earlier marks on its route.
+	// numbers is the counter that numbers this router's calls, and the marks (ordering frames) sent behind them. It only
+	// grows, so the arrival of a mark also covers all earlier marks on its route.
 	numbers *atomic.Uint64
 
 	mu sync.Mutex
-	// seen maps each route to the highest number of a mark that has arrived on it or has timed out.
+	// seen maps each route to the highest number of an ordering marker (wire.Mark) that has arrived on it or has timed out.
 	seen map[route]uint64
-	// delayed maps a route to the calls whose first missing mark is expected on it, sorted by that mark's number. No list is
-	// empty. The index avoids a scan for each call or mark, since a paused router can delay thousands of calls.
+	// delayed maps a route to the calls whose first missing ordering marker is expected on it, sorted by that marker's
+	// number. No list is empty. The index avoids a scan for each call or marker, since a paused router can delay thousands
+	// of calls.
 	delayed map[route][]*delayedCall
 	// checkScheduled is true while delayed is not empty, and until the next check.
 	checkScheduled bool
 }
 
-// route is the path on which marks reach this router: from the caller's router (origin), through a procedure's owner. For a
-// mark that is sent directly, through equals origin.
+// route is the path on which ordering markers reach this router: from the caller's router (origin), through the router that
+// owns a procedure. For a marker that is sent directly, through equals origin.
 type route struct{ origin, through uint64 }
 
 func (r route) compare(o route) int {
@@ -59,7 +60,7 @@ type delayedCall struct {
 	behind      wire.Marks
 	since       time.Time
 	release     func()
-	missingMark uint64 // the number of the first mark that has not arrived
+	missingMark uint64 // the number of the first awaited ordering marker
 }
 
 // NewKeeper returns the keeper of a router. numbers is the counter that numbers its calls.
@@ -74,8 +75,9 @@ func NewKeeper(self *registry.Member, table *registry.Table, clock Clock, number
 	}
 }
 
-// Deliver calls deliver to pass a call to a local callee, and returns its error. If a mark in behind has not arrived, early
-// is true. deliver must then store the call, and return a function that releases it.
+// Deliver calls deliver to pass a call to a local callee, and returns its error. behind lists the markers that follow the
+// caller's earlier calls on other paths. If one has not arrived, early is true. deliver must then store the call, and return
+// a function that releases it.
 //
 // origin is the caller's router, and number is the call's number there, or 0 if the call has not left that router.
 func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint64, deliver func(early bool) (release func(), err error)) error {
@@ -99,8 +101,8 @@ func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint
 	return nil
 }
 
-// Arrived reports whether none of a local caller's marks in behind is still awaited, so that its call could be delivered at
-// once.
+// Arrived reports whether a local caller's call could be delivered at once, because none of the markers in behind, which
+// follow its earlier calls, is still awaited.
 func (k *Keeper) Arrived(behind wire.Marks) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -127,7 +129,8 @@ func (k *Keeper) OnMark(from *registry.Member, mark wire.Mark) {
 	k.record(mark.Number, route{from.Hash, from.Hash}, route{from.Hash, k.self.Hash})
 }
 
-// LinkUp is called when a new link to a member is up. It replaces the marks that may have been lost with the old link.
+// LinkUp is called when a new link to a router is up. It replaces the ordering markers that may have been lost with the old
+// link.
 func (k *Keeper) LinkUp(to *registry.Member) {
 	peer.Send(to, nil, wire.Mark{Number: k.numbers.Add(1), ForAll: true})
 	k.mu.Lock()
@@ -143,7 +146,7 @@ func (k *Keeper) LinkUp(to *registry.Member) {
 	}
 }
 
-// record stores that a mark has arrived, and releases the calls that have waited for it.
+// record notes that the ordering marker with number has arrived on routes, and releases the calls that have waited for it.
 func (k *Keeper) record(number uint64, routes ...route) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -161,8 +164,8 @@ func (k *Keeper) routeOf(origin uint64, mark wire.MarkID) (route, bool) {
 	return route{origin, origin}, mark.To == k.self.Hash
 }
 
-// awaits reports whether the mark with number has not arrived on the route yet, but still can. It cannot if this router has
-// no link to on.through.
+// awaits reports whether the ordering marker with number has not arrived on the route yet, but still can. It cannot if this
+// router has no link to on.through.
 func (k *Keeper) awaits(on route, number uint64) bool {
 	if k.seen[on] >= number {
 		return false
@@ -183,7 +186,7 @@ func (k *Keeper) firstMissing(origin uint64, behind wire.Marks) (on route, numbe
 	return route{}, 0
 }
 
-// delay inserts call into k.delayed, behind the calls that wait for the same mark or an earlier mark.
+// delay inserts call into k.delayed, behind the calls that wait for the same ordering marker or an earlier one.
 func (k *Keeper) delay(on route, call *delayedCall) {
 	at, _ := slices.BinarySearchFunc(k.delayed[on], call.missingMark+1, func(c *delayedCall, number uint64) int {
 		return cmp.Compare(c.missingMark, number)
@@ -191,8 +194,8 @@ func (k *Keeper) delay(on route, call *delayedCall) {
 	k.delayed[on] = slices.Insert(k.delayed[on], at, call)
 }
 
-// releaseDue releases the calls whose marks have all arrived or were given up. mu must be held, so that later calls
-// stay behind them.
+// releaseDue releases the delayed calls that need no longer wait for their callers' earlier calls. mu must be held, so that
+// later calls stay behind them.
 func (k *Keeper) releaseDue() {
 	if len(k.delayed) == 0 {
 		return
@@ -225,7 +228,7 @@ func (k *Keeper) releaseDue() {
 	}
 }
 
-// giveUp treats the marks that call waits for as arrived, which also releases later calls that wait for them.
+// giveUp treats the ordering markers that call waits for as arrived, which also releases later calls that wait for them.
 func (k *Keeper) giveUp(call *delayedCall) {
 	for mark := range call.behind.All {
 		r, comesHere := k.routeOf(call.origin, mark)

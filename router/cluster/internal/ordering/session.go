@@ -15,8 +15,8 @@ type Session struct {
 	// remote is true if the session has ever sent a call to another router. Until then, its calls cannot overtake each
 	// other.
 	remote atomic.Bool
-	// unsent is the number of calls between Depart and Sent. The session's reader goroutine and a queue of waiting calls can
-	// send concurrently.
+	// unsent is the number of calls that Depart has recorded, but that are not on their link yet. The session's reader
+	// goroutine and a queue of waiting calls can send concurrently.
 	unsent atomic.Int32
 
 	mu sync.Mutex
@@ -24,8 +24,8 @@ type Session struct {
 	paths []*path
 	// departures counts the session's calls, starting with its first call to another router.
 	departures uint32
-	// behind holds the last mark sent on each path; new calls must not be delivered before these marks. It is cleared when
-	// no call is in flight and this router awaits none of the marks.
+	// behind holds the last marker frame sent behind the calls on each path; new calls must not be delivered before these
+	// markers. It is cleared when no call is in flight and this router awaits none of the markers.
 	behind wire.Marks
 }
 
@@ -44,7 +44,7 @@ type path struct {
 // SentCall is a call in flight. The zero value is that of a call whose order does not matter.
 type SentCall struct {
 	path   *path
-	number uint32 // the value of Session.departures after this call
+	number uint32 // the call's sequence number in its session
 }
 
 // End records that the call was answered, or has not arrived. It must be called once, from any goroutine.
@@ -79,8 +79,8 @@ func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 	return added
 }
 
-// Depart records a call that is about to be sent to a member, which chooses the callee if dealt is true. It returns
-// the marks that the call must arrive behind. Session.Sent must follow.
+// Depart records a call that is about to be sent to the router to, which chooses the callee if dealt is true. It returns the
+// ordering markers that must arrive before the call is delivered. Session.Sent must be called afterwards.
 func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (SentCall, wire.Marks) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,7 +96,8 @@ func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (SentCall, 
 // Sent records that the frame of a call was passed to its link, or could not be.
 func (s *Session) Sent() { s.unsent.Add(-1) }
 
-// DepartHere records a call to a callee at this router, and returns the marks that must arrive before the call is delivered.
+// DepartHere records a call to a callee at this router. It returns the markers that follow the session's earlier calls, and
+// must arrive before this call is delivered.
 func (k *Keeper) DepartHere(s *Session) wire.Marks {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,7 +130,7 @@ func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wir
 	return s.behind
 }
 
-// sendMark sends a mark behind the calls on a path.
+// sendMark sends a marker frame behind the calls on p. Its arrival shows that those calls have arrived.
 func (k *Keeper) sendMark(s *Session, p *path) {
 	number := k.numbers.Add(1)
 	if peer.Send(p.to, nil, wire.Mark{Number: number, ForAll: p.dealt}) {

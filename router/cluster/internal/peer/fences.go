@@ -12,7 +12,8 @@ import (
 // behind the calls on every link. When all members have answered, everything that was sent before it has been handled.
 type Fences map[uint64]map[*registry.Member]bool
 
-// Start sends a fence to members. It reports true if there is no answer to wait for.
+// Start sends the routers in to a fence: a frame that each answers once it has handled all earlier frames. It returns true
+// if there is no answer to wait for.
 func (f Fences) Start(fence uint64, to []*registry.Member) bool {
 	wait := map[*registry.Member]bool{}
 	for _, m := range to {

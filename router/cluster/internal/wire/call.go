@@ -15,7 +15,7 @@ type Request struct {
 	Procedure Procedure
 	// URI is the called URI if the procedure is a pattern. Otherwise it is empty.
 	URI string
-	// Flags are the calls.CallFlags.
+	// Flags holds the call's options as bits, such as receive_progress; see calls.CallFlags.
 	Flags uint8
 	// Timeout is in milliseconds. 0 means none.
 	Timeout uint32
@@ -125,12 +125,13 @@ func (f *Frame) Deal() (d Deal) {
 	return d
 }
 
-// Turn goes from the owner to the callee's router, with a call whose callee the owner has chosen.
+// Turn carries a call from the router that owns its procedure, and has chosen its callee, to the callee's router.
 type Turn struct {
 	Request
 	// Origin is the caller's router, which gets the answer.
 	Origin uint64
-	// Turn holds the chosen callee's stamp and the owner's epoch. Its Seq is never 0.
+	// Turn identifies the chosen callee, and the ownership generation (epoch) of the router that chose it. Its Seq is never
+	// 0.
 	Turn registry.Turn
 	// WantsLoad is true if the owner asks for a Load frame whenever a call of the callee ends.
 	WantsLoad bool
@@ -170,9 +171,11 @@ func (f *Frame) turn() registry.Turn {
 type Refused struct {
 	Request
 	Reason waiting.Reason
-	// Callee is the stamp of the callee that did not accept the call. It is 0 if the procedure's owner found no callee.
+	// Callee identifies the registration that did not accept the call. It is 0 if the router that owns the procedure found
+	// no callee.
 	Callee uint64
-	// Key is the hash of the key that selects the callee. It is 0 if there is none, or the call came as a Turn.
+	// Key is the hash of the key that selects the callee. It is 0 if there is none, or the procedure's owner forwarded the
+	// call.
 	Key uint64
 }
 
@@ -209,7 +212,7 @@ type Routed struct {
 	Number uint64
 	// To is the hash of the router to which the call is forwarded.
 	To uint64
-	// Callee is the stamp of the chosen callee. It is used for tracing.
+	// Callee identifies the registration of the chosen callee. It is used for tracing.
 	Callee uint64
 }
 
@@ -277,7 +280,7 @@ type Cancel struct {
 	// To is the hash of the callee's router, to which the procedure's owner must forward the frame. It is 0 if the receiver
 	// is the callee's router, or if the sender does not know that router.
 	To uint64
-	// Mode is the calls.CancelMode.
+	// Mode is the WAMP cancel mode (skip, kill or killnowait), as a calls.CancelMode.
 	Mode uint8
 	// Reason is the URI of an error.
 	Reason string

@@ -107,7 +107,8 @@ func (f *Frame) Keep() Keep { return Keep(f.Event()) }
 // Delivered confirms the events of a realm to their sender, on the link that they came on.
 type Delivered struct {
 	Realm string
-	// Position is the Header.Position of the last confirmed event.
+	// Position is the flow-control position on the link (fanout.Header.Position) up to which the realm's events are
+	// confirmed.
 	Position uint64
 }
 

@@ -8,7 +8,7 @@ import (
 // requests the first report by sending a Load in which Asker is set.
 type Load struct {
 	Procedure Procedure
-	// Asker is the owner's hash in a request, and 0 in a report.
+	// Asker identifies the router that requests a load report, which is the procedure's owner. It is 0 in a report.
 	Asker uint64
 	// Turn identifies the callee, and the last call from the owner that Load includes.
 	Turn registry.Turn

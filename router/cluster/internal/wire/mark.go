@@ -11,7 +11,7 @@ type Mark struct {
 	// ForAll is true if the receiver must forward the mark to all routers. As a procedure's owner, it may have forwarded the
 	// preceding calls to any of them.
 	ForAll bool
-	// Origin is the callers' router in a mark that an owner has forwarded. Otherwise it is 0.
+	// Origin is the callers' router if another router has forwarded this frame as a procedure's owner. Otherwise it is 0.
 	Origin uint64
 }
 
@@ -25,7 +25,7 @@ func (f *Frame) Mark() Mark {
 	return Mark{Number: f.number, ForAll: f.seq == 1, Origin: f.origin}
 }
 
-// MarkID identifies a Mark among those of one router.
+// MarkID identifies one of the ordering markers (Mark) that a router has sent behind its calls.
 type MarkID struct {
 	// To is the hash of the router that the mark was sent to. Dealt is true if that router forwards the calls as their
 	// procedure's owner, so that the mark had ForAll set.
@@ -34,7 +34,8 @@ type MarkID struct {
 	Number uint64
 }
 
-// Marks is a list of MarkIDs with at most one for each path. The zero value is empty.
+// Marks is an encoded list of the ordering markers that must arrive before a call is delivered, with at most one for each
+// path between routers. The zero value is empty.
 type Marks string
 
 const markSize = 1 + 8 + 8

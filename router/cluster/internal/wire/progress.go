@@ -7,7 +7,7 @@ import (
 // Piece goes from the caller's router to the callee's, with a further piece of a progressive call.
 type Piece struct {
 	Number uint64
-	// Flags are the calls.CallFlags.
+	// Flags holds the call's options as bits, such as whether further pieces follow; see calls.CallFlags.
 	Flags   uint8
 	Details wamp.Dict
 	Payload wamp.Payload

@@ -97,7 +97,8 @@ func (f *Frame) Recall() Recall {
 	return Recall{Procedure: f.procedure, Last: f.number, Origin: f.origin, To: f.stamp}
 }
 
-// Recalled answers a Recall, directly to its Origin.
+// Recalled answers a Recall. It tells the callers' router directly that its calls on one path were all delivered or
+// returned.
 type Recalled struct {
 	Procedure Procedure
 	Last      uint64

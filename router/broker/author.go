@@ -33,8 +33,8 @@ type author struct {
 	late bool
 }
 
-// authorOn returns the author to attach to this session's events on topic. topic is nil if the session has no testament on
-// the event's topic.
+// authorOn returns the publisher identity to attach to this session's events on topic, by which routers recognize obsolete
+// testaments. topic is nil if the session has no testament on the event's topic.
 func (c *Client) authorOn(topic *presenceTopic) author {
 	a := author{session: c.session.ID, joined: c.joined}
 	if who := &c.session.Identity; who.Method != auth.Anonymous {
@@ -66,14 +66,15 @@ func testamentHash(e *cluster.Event) uint64 {
 	return h.Sum64() | 1
 }
 
-// An encoded author is authorSize bytes long, followed by instanceSize bytes if author.instance is set.
+// The encoded identity of an event's publisher is authorSize bytes long, plus instanceSize bytes if the client has an
+// instance name.
 const (
 	authorSize   = 4*8 + 1
 	instanceSize = 8
 )
 
-// addTo returns a copy of options with authorOption set to a. It removes originOption and previousOption, so that the
-// history treats the event as new.
+// addTo returns a copy of an event's options with the publisher identity a added. It removes the options that place the
+// event in its router's sequence, so that the history treats the event as new.
 func (a author) addTo(options wamp.Dict) wamp.Dict {
 	raw := make([]byte, 0, authorSize+instanceSize)
 	for _, n := range [...]uint64{uint64(a.session), a.joined, a.client, a.testament} {
@@ -96,7 +97,8 @@ func (a author) addTo(options wamp.Dict) wamp.Dict {
 	return w.Dict()
 }
 
-// authorOf decodes the author from the options of e. It returns false if e is nil or carries no author.
+// authorOf decodes the identity of the publishing session from the options of e. It returns false if e is nil or carries
+// none.
 func authorOf(e *cluster.Event) (author, bool) {
 	if e == nil || len(e.Options.Raw) < authorSize {
 		return author{}, false

@@ -129,7 +129,8 @@ type Client struct {
 
 	testaments    atomic.Pointer[testaments] // nil until the session adds a testament
 	hasTestaments atomic.Bool                // lets other goroutines check whether testaments exist
-	// retainedEarly counts the session's retained events on topics without a testament, up to earlyRetained.
+	// retainedEarly counts the session's retained events on topics where it has no testament yet. Only the first few
+	// (earlyRetained) are tagged with the session's identity, in case a testament follows.
 	retainedEarly uint8
 	joined        uint64 // when the session joined, in Unix microseconds
 

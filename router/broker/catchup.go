@@ -28,7 +28,7 @@ func (b *Broker) catchUp(ctx context.Context, s *subscription) {
 	for state := replayBehind; state != replayLive && b.awaitRoom(ctx, s, pinned); {
 		b.readPermits.acquire()
 		state = b.sendPage(ctx, s, pinned)
-		// Send the rest with the same permit. After a wait for the next permit, it might be too large to send under
+		// Keep the read semaphore for the remaining events. After waiting for it again, they might be too many to send under
 		// journal.mu.
 		if state == replayAtEnd {
 			state = b.sendPage(ctx, s, pinned)

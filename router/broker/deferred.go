@@ -13,14 +13,14 @@ import (
 
 // defers reports whether the conversion of a large event is left to the subscriber's session (session/deferred.go). That is
 // possible only if the current goroutine must not be delayed: it may be reading a link from another router, or it holds
-// journal.mu to deliver to followers of the history.
+// journal.mu to deliver to resumable subscriptions.
 func (d *delivery) defers(to *session.Session) bool {
 	e := d.event
 	return (e.Via.MayBeLinkReader() || d.after != nil) && to.DefersConversion(e.Via, e.Details, e.Payload)
 }
 
 // writeDeferred queues the event with the subscriber's session, which converts and sends it later. If that fails, a
-// subscriber that follows the history gets a gap notice instead. Called with s.mu held.
+// resumable subscription is notified that it has missed an event. Called with s.mu held.
 func (d *delivery) writeDeferred(s *subscription) {
 	b := d.broker
 	e := d.event

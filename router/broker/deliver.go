@@ -23,7 +23,8 @@ type delivery struct {
 	except    *Client // the publisher, when it is excluded from its own event
 	publisher *Client // nil if the publisher is connected to another router
 	broker    *Broker
-	// recorded is true if the event is in the history, whose followers receive it in a separate delivery.
+	// recorded is true if the event is stored in the event history. Resumable subscriptions then receive it in a separate
+	// delivery, with their position in the history.
 	recorded bool
 	after    *cursor.Position
 
@@ -39,7 +40,7 @@ type delivery struct {
 	decision access.Decision
 
 	delivered uint64
-	// work estimates the cost of the delivery so far, for comparison with manySubscribers.
+	// work estimates the cost of the delivery so far, to detect when it would block an event loop for too long.
 	work         int
 	backpressure backpressure
 	// clone is a copy of event that is shared by the subscriptions still waiting for SUBSCRIBED.
@@ -57,8 +58,8 @@ type encodedEvent struct {
 	topic  wamp.Dict
 	buffer []byte // reusable storage for topic
 	frame  []byte // the EVENT for the current subscription; empty when it is not encoded yet
-	// positioned caches the EVENT details that contain the history position in the field position. Most followers of the
-	// current topic are at the same position, and share them.
+	// detailsWithPosition caches the EVENT details that tell a subscriber where in the history to resume, namely at
+	// position. Most resumable subscriptions of a topic are at the same position, and share them.
 	positioned wamp.Dict
 	position   cursor.Position
 }

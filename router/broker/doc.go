@@ -29,8 +29,8 @@
 //
 // Each event of a history carries a timestamp (its stamp), the id of the publisher's router (its origin), and the stamp of
 // that origin's previous event. Each router accepts ("admits") the events of an origin in that order, and so detects missing
-// events (journal.go). A position (package cursor) records how far a subscriber has read. A follower is a subscription that
-// receives a position with each event, so that its client can resume at any router (follower.go).
+// events (journal.go). A position (package cursor) records how far a subscriber has read. A resumable subscription, or
+// follower, receives a position with each event, so that its client can resume at any router (follower.go).
 //
 // A gap notice is an EVENT that warns a follower that events may be missing. It also states whether a loss is proven
 // (historylosses.go). A router that shuts down announces its last event. If a router leaves the cluster in any other way,

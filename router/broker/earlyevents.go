@@ -31,8 +31,9 @@ func (q *earlyEvents) hasRoom(size int) bool {
 	return len(q.events) < maxEarlyEvents && q.bytes+size <= maxEarlyBytes
 }
 
-// answerIfOverdue sends SUBSCRIBED at once if the event would overflow s.early, and the cluster has already confirmed s. The
-// event would otherwise be lost only because the retained events for s are still being prepared. Called with s.mu held.
+// answerIfOverdue sends SUBSCRIBED at once if the event would overflow the queue of events that wait for it, and the cluster
+// has already confirmed s. The event would otherwise be lost only because the retained events for s are still being
+// prepared. Called with s.mu held.
 func (d *delivery) answerIfOverdue(s *subscription) {
 	if !s.ready && s.confirmed && !s.beginning && !s.early.hasRoom(eventSize(d.event)) {
 		d.event.Via.BeforeLongWork()
@@ -82,7 +83,8 @@ func (s *subscription) dropEarly(sent func(*cluster.Event) bool) {
 	})
 }
 
-// takeEarly empties s.early, releases its memory, and returns its events. Called with s.mu held.
+// takeEarly removes and returns the events that were queued before SUBSCRIBED, and releases their memory. Called with s.mu
+// held.
 func (s *subscription) takeEarly() []*cluster.Event {
 	events := s.early.events
 	if s.early.bytes > 0 {
@@ -116,8 +118,8 @@ func (b *Broker) writeEarly(s *subscription, answered []request, prepared prepar
 	}
 }
 
-// lostAtStart counts and logs a queued or retained event that could not be sent after SUBSCRIBED. If s follows the history,
-// it will get a gap notice. Called with s.mu held.
+// lostAtStart counts and logs a queued or retained event that could not be sent after SUBSCRIBED. If s is resumable, it will
+// be warned of the gap. Called with s.mu held.
 func (b *Broker) lostAtStart(s *subscription, e *cluster.Event, err error) {
 	b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
 	if s.follower != nil {

@@ -14,8 +14,8 @@ import (
 // follower is the state of a subscription that receives a history position with each event, so that its client can resume
 // later. A resuming follower first replays the history, and becomes live when it has caught up. subscription.mu guards it.
 type follower struct {
-	// at is the history position after the last event or notice that was sent. From SUBSCRIBED until the follower is live,
-	// only the goroutine that runs catchUp may use it.
+	// at is the history position after the last event or notice that was sent. From SUBSCRIBED until the subscriber has
+	// caught up, only the goroutine that replays the history may use it.
 	at cursor.Position
 	// sending is held instead of subscription.mu while catchUp sends an event. It is also held to call stop, so that no
 	// event follows UNSUBSCRIBED. It is locked after subscription.mu.
@@ -24,10 +24,10 @@ type follower struct {
 	live bool
 	gap  bool               // true if events were missed before SUBSCRIBED, so a gap notice is due
 	stop context.CancelFunc // cancels the replay of the history
-	// covered is true if one history rule covered all topics of the subscription when the follower last read the history.
+	// covered is true if one history rule covered all topics of the subscription when it last read the history.
 	covered bool
-	// caughtUp is the time at which the replay of the history ended, in Unix microseconds. It is 0 if the follower has not
-	// resumed.
+	// caughtUp is the time at which the replay of the history ended, in Unix microseconds. It is 0 if the subscriber did not
+	// resume from an earlier position.
 	caughtUp uint64
 }
 
@@ -51,7 +51,8 @@ func (b *Broker) follow(s *subscription, r *request) {
 	r.inHistory = func(e *cluster.Event) bool {
 		origin, sequenced := e.Options.Uint(originOption)
 		at := e.Stamp
-		// This is the rule of sequenceOf, but a retained event may carry Origin and Previous only in its options.
+		// An event that no router has sequenced is ordered by its arrival, as in sequenceOf. That function cannot be used,
+		// since a retained event may carry Origin and Previous only in its options.
 		if sequenced && origin == 0 {
 			at, _ = e.Options.Uint(previousOption)
 		}
@@ -76,8 +77,8 @@ func (b *Broker) resume(s *subscription) {
 	}()
 }
 
-// sendFirstPosition sends the initial history position to a follower that starts at the present, after the events that were
-// queued before SUBSCRIBED. Called with s.mu held.
+// sendFirstPosition sends a new resumable subscription that replays nothing its initial history position, after the events
+// that were queued before SUBSCRIBED. Called with s.mu held.
 func (s *subscription) sendFirstPosition() {
 	switch f := s.follower; {
 	case f == nil || !f.live:
@@ -88,8 +89,8 @@ func (s *subscription) sendFirstPosition() {
 	}
 }
 
-// deliverToFollowers sends an event that the journal has just accepted to the subscriptions that follow the history. Called
-// with journal.mu held.
+// deliverToFollowers sends a new event of the history to the resumable subscriptions, which receive a history position with
+// each event. Called with journal.mu held.
 func (b *Broker) deliverToFollowers(e *cluster.Event) {
 	if !b.journal.followed {
 		return
@@ -102,8 +103,8 @@ func (b *Broker) deliverToFollowers(e *cluster.Event) {
 	b.deliver(e, &o, nil)
 }
 
-// writeToFollower sends the event with its history position to s, if s follows the history, has caught up, and has not
-// received the event yet.
+// writeToFollower sends the event with its history position to s, if s is resumable, has caught up with the history, and has
+// not received the event yet.
 func (d *delivery) writeToFollower(s *subscription) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,7 +139,8 @@ func (s *subscription) detailsWithPosition(e *cluster.Event) wamp.Dict {
 	return s.details(e, func(w *wamp.DictWriter) { w.Str(cursor.Key, s.follower.at.String()) })
 }
 
-// sendToFollower sends e to s. If that fails, it sends a gap notice instead. Called with s.mu or follower.sending held.
+// sendToFollower sends e to the resumable subscription s. If that fails, it notifies s of the gap instead. Called with s.mu
+// or follower.sending held.
 func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.Dict) {
 	if err := s.send(e, details); err != nil {
 		b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
@@ -152,7 +154,8 @@ func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.
 // s.mu or follower.sending held.
 func (s *subscription) notify(kind string) { s.sendNotice(kind, false) }
 
-// sendNotice is like notify. If lost is true, the notice also states that the subscriber has certainly missed an event.
+// sendNotice sends the subscriber an EVENT without a payload that carries kind and its current history position. If lost is
+// true, it also states that the subscriber has certainly missed an event.
 func (s *subscription) sendNotice(kind string, lost bool) {
 	_ = s.client.session.Send(s.notice(kind, lost))
 }
@@ -169,12 +172,12 @@ func (s *subscription) notice(kind string, lost bool) *wamp.Message {
 	return &wamp.Message{Type: wamp.Event, ID: s.id, Publication: wamp.RandomID(), Dict: w.Dict()}
 }
 
-// reportGaps sends a gap notice to each caught-up follower of the history that may need events which the journal is about to
-// skip. Called with journal.mu held.
+// reportGaps warns each caught-up resumable subscription that may need history events for which this router is about to stop
+// waiting. Called with journal.mu held.
 func (b *Broker) reportGaps() { b.eachLiveFollower(b.reportGap) }
 
-// eachLiveFollower calls visit, with s.mu held, for each subscription s that follows the history and has caught up. Called
-// with journal.mu held.
+// eachLiveFollower calls visit, with s.mu held, for each resumable subscription s that has caught up with the history.
+// Called with journal.mu held.
 func (b *Broker) eachLiveFollower(visit func(s *subscription)) {
 	if !b.journal.followed {
 		return
@@ -210,8 +213,8 @@ func (b *Broker) reportGap(s *subscription) {
 	}
 }
 
-// SendPosition sends the current history position to the client's subscription, if that follows the history and has caught
-// up. Otherwise the position of a quiet topic would expire from a history that it shares with busy topics.
+// SendPosition sends the current history position to the client's subscription, if that is resumable and has caught up.
+// Otherwise the position of a quiet topic would expire from a history that it shares with busy topics.
 func (c *Client) SendPosition(match wamp.Match, uri string) {
 	s := c.subscriptionTo(match, uri)
 	if s == nil {

@@ -16,7 +16,7 @@ import (
 // Publishers are blocked during the scan.
 const maxScan = 256
 
-// originIndex maps an origin (a publishing router's id) to its stored events under one history rule, sorted by sequenceOf.
+// originIndex maps a publishing router's id to its stored events under one history rule, oldest first.
 type originIndex map[uint32][]*cluster.Event
 
 func compareSequence(a, b *cluster.Event) int {
@@ -43,7 +43,8 @@ func (x originIndex) remove(e *cluster.Event) {
 	list[0], x[e.Origin] = nil, list[1:]
 }
 
-// between returns the events e of list with after < sequenceOf(e) <= until. list must be sorted by sequenceOf.
+// between returns the events of list whose history timestamp (sequenceOf) is greater than after and at most until. list must
+// be sorted by that timestamp.
 func between(list []*cluster.Event, after, until uint64) []*cluster.Event {
 	list = list[sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > after }):]
 	return list[:sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > until })]

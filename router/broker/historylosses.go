@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// maxDropLogBytes limits the size of a realm's dropLog. Each entry is charged the length of its topic plus
-	// dropEntryOverhead.
+	// maxDropLogBytes limits the size of a realm's log of the events dropped from its history. Each entry is charged the
+	// length of its topic plus dropEntryOverhead.
 	maxDropLogBytes   = 64 << 10
 	dropEntryOverhead = 64
 	// maxDropEntryOptions is the maximum size of the options that the dropLog stores for an event with selected subscribers.

@@ -18,7 +18,8 @@ const (
 	// loadTime is how long a new replica may take to receive the histories of the others.
 	loadTime = time.Minute
 
-	// originOption and previousOption are the option keys in which routers send each other Event.Origin and Event.Previous.
+	// originOption and previousOption are the option keys in which routers forward the id of an event's publishing router,
+	// and the timestamp of that router's previous history event.
 	originOption, previousOption = "origin", "previous"
 )
 
@@ -37,7 +38,7 @@ type journal struct {
 	// pending maps a publishing router to its events that wait for a missing predecessor, sorted by Stamp.
 	pending      map[uint32][]pendingEvent
 	pendingBytes int
-	timer        *time.Timer // runs expireHoles; set while events are pending
+	timer        *time.Timer // ends the wait for missing events; set while events are pending
 }
 
 type pendingEvent struct {
@@ -62,24 +63,25 @@ func (b *Broker) currentPosition() cursor.Position {
 	return p
 }
 
-// admitted returns the position up to which the journal has accepted events. It locks journal.mu.
+// admitted returns the history position up to which this router has accepted each router's events in order. It locks
+// journal.mu.
 func (b *Broker) admitted() cursor.Position {
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()
 	return b.journal.admitted
 }
 
-// noteAge sets j.overdue if arrived contains new events that are very old, as after a long network partition. An encoded
-// position omits old cursors, so it may wrongly claim to include those events. The next applySummary then reports a loss.
-// Called with journal.mu held.
+// noteAge sets j.overdue if the history position arrived includes new events that are very old, as after a long network
+// partition. A client's encoded position omits old entries, so it may wrongly appear to include those events. The next merge
+// of another router's history then reports a loss. Called with journal.mu held.
 func (j *journal) noteAge(arrived cursor.Position) {
 	if now := time.Now(); now.Sub(j.began) > loadTime && arrived.Beyond(j.admitted).HasQuiet(now) {
 		j.overdue = true
 	}
 }
 
-// record adds e to the history, and delivers it to the history's followers once its predecessors have arrived. A locally
-// published event has no Stamp yet, and is assigned a Stamp greater than after.
+// record adds e to the history, and delivers it to the resumable subscriptions once its router's earlier events have
+// arrived. A locally published event has no timestamp yet, and gets one greater than after.
 func (b *Broker) record(e *cluster.Event, after uint64) {
 	j := &b.journal
 	j.mu.Lock()

@@ -16,8 +16,8 @@ import (
 // Each router repeats the retained event for its own subscribers. A single cluster-wide publication could overtake the
 // testament, which each router delivers at its own time when the device's previous router is lost.
 
-// newerState returns the retained event that e must not replace, or nil. That applies if e is a testament or another late
-// event, and a newer open session with the same authid has published the retained event.
+// newerState returns the retained event that e must not replace, or nil. That applies if the router publishes e on a
+// session's behalf, as for a testament, and a newer open session with the same authid has published the retained event.
 func (b *Broker) newerState(e *cluster.Event) *cluster.Event {
 	by, ok := authorOf(e)
 	if !ok || !by.late {
@@ -42,9 +42,9 @@ type repetition struct {
 	audience *audience
 }
 
-// deliverKeepingState is like storeAndDeliver, but does not let a late event, such as a testament, replace a newer session's
-// retained event. In that case it delivers the retained event again and returns that repetition; otherwise the repetition is
-// nil. For a late event, successors.mu must be held.
+// deliverKeepingState stores and delivers e. An event published on a session's behalf, such as a testament, must not replace
+// a newer session's retained event. In that case the retained event is delivered again and returned; otherwise the second
+// result is nil. For an event on a session's behalf, successors.mu must be held.
 func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Client) (backpressure, *repetition) {
 	var state *cluster.Event
 	if o.retain {
@@ -63,8 +63,8 @@ func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Clien
 	return pressure, b.repeat(state, e)
 }
 
-// repeat delivers the retained event state again after the event late. All routers derive the same publication id and
-// timestamp, so the history contains the repetition only once.
+// repeat delivers state, a retained event, again after late, an older session's event such as a testament. All routers
+// derive the same publication id and timestamp, so the history contains the repetition only once.
 func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 	owner, _ := authorOf(state)
 	e := &cluster.Event{

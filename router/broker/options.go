@@ -74,9 +74,10 @@ type options struct {
 	// publisher is the session that published a retained event and must not receive it, or 0. The publisher's router sets
 	// it.
 	publisher wamp.ID
-	// recorded is true if the event is added to the history, whose followers receive it from the journal.
+	// recorded is true if the event is added to the event history. Resumable subscriptions then receive it separately, in
+	// the history's order.
 	recorded bool
-	// after is the history position after the event. It is set only for the delivery to followers of the history.
+	// after is the history position after the event. It is set only for the delivery to resumable subscriptions.
 	after  *cursor.Position
 	from   *Client        // the client on this replica that published the event, if any
 	answer *access.Answer // the dynamic authorizer's decision on the publication, or nil

@@ -28,8 +28,8 @@ const (
 	ownersDegree = 16
 )
 
-// markOwner adds ownerOption to the retained event e if the client may publish to its topic only through a permission with
-// {authid} or an attribute.
+// markOwner tags the retained event e with the client or tenant that it is accounted to, if the client may publish to its
+// topic only through a permission with {authid} or an attribute.
 func (c *Client) markOwner(e *cluster.Event) {
 	s := c.session
 	rules := s.Access.Load()
@@ -53,9 +53,10 @@ func (c *Client) markOwner(e *cluster.Event) {
 
 // owner tracks the retained events of one client or tenant.
 type owner struct {
-	// weight is the owner's use of the realm's limits: the sum of owners.weightOf over its events.
+	// weight measures how much of the realm's limits on retained events this client or tenant uses, by number and size.
 	weight int
-	// events lists the owner's elements of retained.order, the oldest first. It is never empty.
+	// events lists the retained events of this client or tenant as elements of retained.order, the oldest first. It is never
+	// empty.
 	events list.List
 	// testaments lists the subset of events that are testaments.
 	testaments list.List
@@ -86,19 +87,20 @@ type owners struct {
 	// limit.
 	bytesPerWeight int
 	byHash         map[uint64]*owner
-	// byWeight sorts the owners by descending weight. Among equal weights, the owner with the oldest event comes first.
+	// byWeight sorts the clients and tenants by how much they retain, the largest first. In a tie, the one with the oldest
+	// event comes first.
 	byWeight *btree.BTreeG[*owner]
-	// elements maps an element of retained.order to the corresponding element of its owner's events list.
+	// elements maps a retained event's element in the realm's list to its element in the list of its client or tenant.
 	elements map[*list.Element]*list.Element
-	// unowned is the total weight of the retained events without an owner.
+	// unowned is how much of the realm's limits is used by retained events that are accounted to no client or tenant.
 	unowned int
 
 	// testaments lists the elements of retained.order that are testaments, the oldest first. They are the keys of
 	// testamentEntries.
 	testaments       list.List
 	testamentEntries map[*list.Element]testamentEntry
-	// toleratedWeight is the weight up to which an owner's events are never dropped in preference to the realm's oldest
-	// testament.
+	// toleratedWeight is how much a client or tenant may retain without ever losing events in preference to the realm's
+	// oldest testament.
 	toleratedWeight int
 }
 

@@ -16,7 +16,7 @@ import (
 // client.
 
 const (
-	// maxDebt is the number of bytes by which a history replay may fall behind (pin.debt) before publishers wait for it.
+	// maxReplayLag is the number of bytes by which a history replay may fall behind before publishers wait for it.
 	maxDebt = 8 << 20
 	// maxSurplus is the maximum number of bytes that a history rule keeps beyond its limits for replays, even if new readers
 	// keep pinning its oldest event.
@@ -30,9 +30,9 @@ type pin struct {
 	at    cursor.Position
 	// paused is true while the replay waits for room in its client's send buffer.
 	paused bool
-	// debt measures how far the replay falls behind the publishers. It grows by the bytes that are stored while the replay
-	// is not paused, and shrinks by half of the bytes that the replay sends. So a replay with a bounded debt eventually
-	// reaches the end of the history.
+	// lagBytes measures how far the replay falls behind the publishers. It grows by the bytes that are stored while the
+	// replay is not paused, and shrinks by half of the bytes that the replay sends. So a replay with a bounded lag
+	// eventually reaches the end of the history.
 	debt int
 	// slack is the number of bytes beyond its limits that the history keeps for this reader while the replay is paused. It
 	// grows by the bytes that are stored while the replay is not paused, and becomes 0 when the history drops an event that
@@ -53,7 +53,7 @@ type pins struct {
 	// mu is locked after history.mu.
 	mu      sync.Mutex
 	all     []*pin
-	changed sync.Cond // signaled when a pin has moved, paused or been removed
+	changed sync.Cond // signaled when a history replay has advanced, paused or ended
 }
 
 // pinAt registers a reader of a topic or pattern, so that the history keeps the events after the position at. The caller
@@ -88,7 +88,8 @@ func (b *Broker) changePins(change func()) {
 	b.pins.changed.Broadcast()
 }
 
-// charge adds the size of the newly stored event e to the debt and slack of each running replay that still has to read e.
+// charge accounts for the newly stored event e in each running history replay that still has to read it. The size of e is
+// added to the replay's lag, and to the extra bytes that the history keeps for it.
 func (x *pins) charge(rule HistoryRule, e *cluster.Event) {
 	if x.count.Load() == 0 {
 		return
@@ -122,7 +123,7 @@ func (x *pins) mustKeep(rule HistoryRule, oldest *cluster.Event, surplus int) bo
 	return false
 }
 
-// anyRunning reports whether condition is true for the pin of any replay that is not paused.
+// anyRunning reports whether condition is true for any reader that is replaying the history and is not paused.
 func (x *pins) anyRunning(condition func(*pin) bool) bool {
 	if x.count.Load() == 0 {
 		return false

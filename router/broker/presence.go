@@ -61,7 +61,8 @@ func (c *Client) presenceOn(topic string) *presenceTopic {
 	return nil
 }
 
-// addPresence returns the presenceTopic for the topic of a new testament, and creates it if necessary.
+// addPresence starts tracking the session's last retained event on the topic of a new testament, unless it already does, and
+// returns that topic's state.
 func (c *Client) addPresence(testament *cluster.Event, answer *access.Answer) *presenceTopic {
 	if t := c.presenceOn(testament.Topic); t != nil {
 		return t
@@ -119,8 +120,8 @@ func (c *Client) rememberState(t *presenceTopic) bool {
 	return t.state != nil
 }
 
-// publishOwn publishes an event from the session's PUBLISH, after tagging it with its owner and author where needed. It
-// returns a slow local subscriber, or nil.
+// publishOwn publishes an event from the session's PUBLISH. Where needed, it first tags the event with the publishing
+// session, and with the client or tenant that it is accounted to. It returns a slow local subscriber, or nil.
 func (c *Client) publishOwn(e *cluster.Event, o *options, except *Client) *subscription {
 	if o.retain {
 		c.markOwner(e)

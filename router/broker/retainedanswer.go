@@ -42,7 +42,7 @@ func (b *Broker) answerWithRetained(s *subscription) {
 	}
 	b.readPermits.acquire()
 	defer b.readPermits.release()
-	defer s.client.session.AwaitDeferred() // keep the permit until the session has compressed the events
+	defer s.client.session.AwaitDeferred() // hold the read semaphore until the session has compressed the events
 	prepared := b.prepareAnswer(s)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,7 +109,7 @@ func (b *Broker) selectRetained(s *subscription, r request) (found []*cluster.Ev
 func (b *Broker) sendRetained(s *subscription, events []*cluster.Event, prepared preparedAnswer) {
 	early := publicationsOf(s.early.events)
 	events = slices.DeleteFunc(events, func(e *cluster.Event) bool {
-		return early[e.Publication] // the event is also in s.early, so writeEarly sends it
+		return early[e.Publication] // it was also queued before SUBSCRIBED, and is sent from there
 	})
 	for i, e := range events {
 		if s.client.session.ClientIsSlow() {

@@ -75,8 +75,8 @@ func withoutRetain(e *cluster.Event) *cluster.Event {
 	return &past
 }
 
-// Keep stores an event from another router's Kept, unless this router already stores that event or its replacement. The
-// event is delivered only to subscribers that follow the history.
+// Keep stores a retained or history event copied from another router, unless this router already stores that event or its
+// replacement. The event is delivered only to resumable subscriptions.
 func (b *Broker) Keep(e *cluster.Event) {
 	if e.Topic == summaryTopic {
 		b.applySummary(e.Options)

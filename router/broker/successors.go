@@ -37,9 +37,11 @@ const (
 	// listedWithin is how long after a session's event the session is assumed to be open, because its registry entry may
 	// arrive later than its events.
 	listedWithin = 2 * time.Second
-	// sweepEvery is the interval at which expired entries are removed from successors.byKey.
+	// sweepEvery is the interval between removals of expired entries from the table of sessions that may make a testament
+	// obsolete.
 	sweepEvery = time.Minute
-	// maxSuccessors is the maximum number of entries in a realm's successors.byKey.
+	// maxSuccessors is the maximum number of entries in a realm's table of sessions that may make an earlier session's
+	// testament obsolete.
 	maxSuccessors = 1 << 19
 )
 
@@ -58,7 +60,7 @@ type successors struct {
 	// retained.mu.
 	mu    sync.Mutex
 	byKey map[uint64]successor
-	sweep *time.Timer // runs sweepSuccessors; nil while byKey is empty
+	sweep *time.Timer // removes expired entries; nil while byKey is empty
 }
 
 type successor struct {
@@ -92,7 +94,8 @@ func (b *Broker) isSessionOpen(session wamp.ID) bool {
 	return ok
 }
 
-// isCurrent reports whether the session of s joined less than successionTime ago, and is still open.
+// isCurrent reports whether the session of s is still open, and joined recently enough to suppress an earlier session's
+// testament.
 func (b *Broker) isCurrent(s successor) bool {
 	young := time.Since(time.UnixMicro(int64(s.joined))) < successionTime
 	return young && (time.Since(time.UnixMicro(s.noted)) < listedWithin || b.isSessionOpen(s.session))
@@ -125,9 +128,9 @@ func (b *Broker) areOnlySessions(s successor, by author) bool {
 	return only
 }
 
-// noteAuthor records by as a possible successor of earlier sessions, before e is stored and delivered. If the topic's
-// retained event is a testament or another late event of the same client's earlier session, noteAuthor removes it, because
-// it can have a later timestamp than e.
+// noteAuthor records that by, the publisher of e, may make earlier sessions' testaments obsolete. It runs before e is stored
+// and delivered. If the topic's retained event was published on behalf of the same client's earlier session, as a testament
+// is, noteAuthor removes it, because it can have a later timestamp than e.
 func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 	b.successors.mu.Lock()
 	defer b.successors.mu.Unlock()
@@ -161,8 +164,8 @@ func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 	}
 }
 
-// addSuccessor stores by under key, unless the table is full or a newer open session holds that key. Called with
-// successors.mu held.
+// addSuccessor records under key that the session by may make an earlier session's testament obsolete. It does nothing if
+// the table is full or a newer open session holds that key. Called with successors.mu held.
 func (b *Broker) addSuccessor(key uint64, by author) {
 	all := &b.successors
 	known, ok := all.byKey[key]
@@ -189,8 +192,8 @@ func (b *Broker) sweepSuccessors() {
 	all.sweep = nil
 }
 
-// unlessSuperseded calls store and returns true, unless e is a testament or another late event that a newer session of the
-// same client has made obsolete.
+// unlessSuperseded calls store and returns true, unless e is published on a session's behalf, as a testament is, and a newer
+// session of the same client has made it obsolete.
 func (b *Broker) unlessSuperseded(e *cluster.Event, retain bool, store func()) bool {
 	by, ok := authorOf(e)
 	if ok && by.late {

@@ -46,8 +46,8 @@ func positionIn(summary wamp.Dict, name string) cursor.Position {
 	return p
 }
 
-// applySummary merges the summary of another router's history into the journal. It advances to that router's position, and
-// sends gap notices for events that were lost or dropped before they arrived here.
+// applySummary handles another router's statement of how complete its transferred history is. It advances to that router's
+// history position, and warns subscribers of events that were lost or dropped before they arrived here.
 func (b *Broker) applySummary(summary wamp.Dict) {
 	field := func(name string) cursor.Position { return positionIn(summary, name) }
 	j := &b.journal

@@ -92,7 +92,8 @@ type (
 	CancelMode = calls.CancelMode
 	// Waiter blocks a sender until there is capacity for its call or event.
 	Waiter = calls.Waiter
-	// NoRoom is the variant of ErrBusy that means that there is no memory for a copy of the call.
+	// NoRoom is the error for a call that cannot be delivered because there is no memory for a copy. It is a variant of
+	// ErrBusy.
 	NoRoom = calls.NoRoom
 	// CalleeHealth tracks the failed calls of one registration, for outlier detection.
 	CalleeHealth = calls.CalleeHealth

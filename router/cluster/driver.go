@@ -63,7 +63,7 @@ func (d *driver) AfterStep(out control.Output) {
 // step runs f on the control state machine under the core's mutex, and performs the resulting actions.
 func (n *Node) step(f func(*control.Machine)) { n.core.Step(f) }
 
-// stepInOrder is like step, but runs f after all queued requests of session.
+// stepInOrder runs f on the control state machine, after all queued requests of session.
 func (n *Node) stepInOrder(session wamp.ID, f func(*control.Machine)) {
 	realm := ""
 	info, ok := n.table.Sessions.Get(session)

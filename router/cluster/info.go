@@ -148,8 +148,9 @@ func (n *Node) Links() []LinkInfo {
 	return links
 }
 
-// LastTurn returns the stamp of the callee that got the last call of the cluster-wide round-robin rotation, or 0 if there
-// was no call yet. deals is false if this replica does not own the procedure, or the procedure has no such rotation.
+// LastTurn returns the sort key (stamp) of the callee that got a procedure's last cluster-wide round-robin call, or 0 if
+// there was no call yet. deals is false if this replica does not choose the procedure's callees, or the procedure has no
+// such rotation.
 func (n *Node) LastTurn(key registry.ProcedureKey) (stamp uint64, deals bool) {
 	p, found := n.table.Find(key)
 	if !found {
@@ -159,8 +160,8 @@ func (n *Node) LastTurn(key registry.ProcedureKey) (stamp uint64, deals bool) {
 	return turn.Stamp, deals
 }
 
-// Turn is like LastTurn, but finds the procedure by the registration ID that clients see, and returns the whole
-// registry.Turn.
+// Turn returns the round-robin position of the procedure with the registration ID that clients see. deals is false if this
+// replica does not choose the procedure's callees, or the procedure has no cluster-wide rotation.
 func (n *Node) Turn(registration wamp.ID) (turn registry.Turn, deals bool) {
 	p, found := n.table.FindPublic(registration)
 	if !found {

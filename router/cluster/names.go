@@ -14,7 +14,8 @@ func (n *Node) ProcedureID(key registry.ProcedureKey) wamp.ID { return n.table.I
 // ProcedureIDsWithHash returns this replica's IDs of all procedures whose RegistrationID equals hash.
 func (n *Node) ProcedureIDsWithHash(hash wamp.ID) []wamp.ID { return n.table.IDsWithHash(hash) }
 
-// ProcedureID is Node.ProcedureID for a procedure of the realm.
+// ProcedureID returns the ID that this replica uses for a procedure of the realm. It is stable while the procedure is
+// declared or registered, or the ID is reserved.
 func (r *Realm) ProcedureID(match registry.Match, uri string) wamp.ID {
 	return r.node.table.IDOf(r.key(match, uri))
 }

@@ -71,8 +71,8 @@ func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, regi
 	r.node.calls.AwaitCalls(ctx, r.name, via, o, registration)
 }
 
-// InFlight reports whether a call of a caller here is at another replica, or on its way there. call is the last
-// number that Caller.Sent received.
+// InFlight reports whether a local client's call is at another replica, or on its way there. call is the call's number, as
+// last passed to Caller.Sent.
 func (r *Realm) InFlight(call uint64) bool {
 	return r.node.calls.InFlight(call)
 }
@@ -84,8 +84,8 @@ func (r *Realm) Withdraw(call uint64) bool {
 	return r.node.calls.Withdraw(call)
 }
 
-// Waits reports whether a call of a caller here is in a queue of this replica. call is the last number that Caller.Sent
-// received. No lock of the dealer may be held.
+// Waits reports whether a local client's call is in a queue of this replica. call is the call's number, as last passed to
+// Caller.Sent. No lock of the dealer may be held.
 func (r *Realm) Waits(call uint64) bool {
 	return r.node.calls.Waits(call)
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 )
 
-// Settle returns when every replica routes by the current lists of this one, and everything that
-// the others sent here before has been handled. A replica needs that before it leaves. It waits for
-// a replica that does not answer until the links to it break, or ctx ends.
+// Settle blocks until every replica routes by this replica's current registrations and subscriptions, and everything that
+// the others sent here before has been handled. Call it before leaving the cluster. It waits for an unresponsive replica
+// until the links to it break, or ctx ends.
 func (n *Node) Settle(ctx context.Context) error {
 	settled := make(chan struct{})
 	n.step(func(m *control.Machine) {

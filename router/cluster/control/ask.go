@@ -24,11 +24,14 @@ type pendingAsk struct {
 	deadline   time.Time
 	// notBefore is the earliest time at which the request may be sent or resent.
 	notBefore time.Time
-	sentTo    *registry.Member // the owner it was sent to; nil if it must be sent
+	sentTo    *registry.Member // the router that was asked to approve it; nil if unsent
 	queued    bool             // true if it is in Machine.unsentAsks
-	parked    bool             // true if it waits in Machine.parked
-	closed    bool             // true if the session has closed, so a grant must be declined
-	refusal   *registry.Error  // why the request failed; its dependents read this
+	// parked is true while the request waits for an older session of the same instance to answer a ping or end.
+	parked bool
+	// closed is true if the session has closed, so that the registration must not be made even if it is approved.
+	closed bool
+	// refusal is why the request failed. The session's later REGISTERs that waited for it read this.
+	refusal *registry.Error
 }
 
 // dependentRequest is a REGISTER that waits until the owner has answered an earlier request of the same session.
@@ -151,7 +154,8 @@ func (m *Machine) CloseSession(session wamp.ID) (more bool) {
 	return m.removeSessionRecords(session, true, false)
 }
 
-// UnregisterAll is like CloseSession, but removes the registrations only.
+// UnregisterAll removes all registrations of a local session, but keeps its subscriptions and testaments. It reports whether
+// it must be called again to remove the rest.
 func (m *Machine) UnregisterAll(session wamp.ID) (more bool) {
 	return m.removeSessionRecords(session, false, false)
 }

@@ -17,11 +17,11 @@ import (
 // members, a held record looks like a request that arrived a little later.
 
 const (
-	// batchTime is how long a batch may hold records back and keep further requests waiting. The next step after that
-	// time ends the wait, at the latest the next tick.
+	// batchTime is how long a batch of requests may delay sending its registry changes to other routers, and keep further
+	// requests waiting. The machine's next input after that time ends the wait, at the latest the next tick.
 	batchTime = 10 * time.Millisecond
-	// burstTime is how long after the start of a batch further batches are expected, so that new sessions' records can wait
-	// for them.
+	// burstTime is how long after the start of a batch of requests more are expected. During that time, a new session is
+	// announced to other routers together with the next registry change.
 	burstTime = 100 * time.Millisecond
 )
 
@@ -34,7 +34,7 @@ const (
 	withNextChange urgency = iota
 	// afterGrants delays a change until the owners have answered all registration requests of the current batch.
 	afterGrants
-	// atOnce is for a change that is sent at the end of its step.
+	// atOnce sends a change to the other routers as soon as the machine has handled the current input.
 	atOnce
 )
 

@@ -60,7 +60,8 @@ func (m *Machine) registerAgain(k registry.RecordKey, invoke registry.Policy, fl
 	return true
 }
 
-// SendAway is like UnregisterAll, for a session that this replica ends and expects to reconnect.
+// SendAway removes the registrations of a session that this replica closes and expects to reconnect. A callee may keep its
+// position in the failover order meanwhile. SendAway reports whether it must be called again to remove the rest.
 func (m *Machine) SendAway(session wamp.ID) (more bool) {
 	return m.removeSessionRecords(session, false, true)
 }

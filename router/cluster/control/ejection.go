@@ -4,14 +4,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// SetEjected ejects a local callee until the Unix time until, or ends its ejection if until is 0. It returns false if the
-// callee has left.
+// SetEjected makes routers skip a failing local callee until the Unix time until, or ends that if until is 0. It returns
+// false if the callee has left.
 func (m *Machine) SetEjected(k registry.RecordKey, stamp uint64, until uint32) bool {
 	return Eject(m, &registry.Record{Key: k, Stamp: stamp}, until)
 }
 
-// Eject is like Machine.SetEjected, but takes the key and stamp from callee. It also copies callee.EjectedAsUnavailable to
-// the stored record.
+// Eject makes routers skip a failing local callee until the Unix time until, and stores callee.EjectedAsUnavailable with its
+// registration. It returns false if the callee has left.
 func Eject(m *Machine, callee *registry.Record, until uint32) bool {
 	defer m.EndStep()
 	e, ok := m.OwnRecord(callee.Key)

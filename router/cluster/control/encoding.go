@@ -26,11 +26,12 @@ const (
 	minRecordSize = minKeySize + 4
 )
 
-// hasPublicID is set in the encoded policy byte of a record if a public ID follows.
+// hasPublicID is set in the encoded policy byte of a record if the registration ID that clients see follows.
 const hasPublicID = 0x80
 
-// ejectedAsUnavailable encodes Record.EjectedAsUnavailable as a bit in the varint of EjectedUntil. Routers of 0.8.0 read
-// only the lower 32 bits.
+// ejectedAsUnavailable is the bit that marks a failing callee as one that routers would skip even without
+// outlierDetection.errors. It is encoded in the varint of the ejection's end time, of which routers of 0.8.0 read only the
+// lower 32 bits.
 const ejectedAsUnavailable = 1 << 32
 
 var errMalformedList = errors.New("list is cut short or has values that do not exist")

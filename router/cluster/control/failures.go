@@ -18,13 +18,15 @@ const (
 
 // failureCount counts how often in a row a preferred instance has ended soon after it became active.
 type failureCount struct {
-	// all lengthens the wait for a failback.
+	// all counts the instance's consecutive early exits, planned or not. A higher count delays the failback to it further.
 	all int
-	// unplanned counts only the ends since the instance last handed over before it stopped, as it does in a rolling release.
+	// unplanned counts the instance's early exits since it last handed over before stopping, as it does in a rolling
+	// release.
 	unplanned int
 }
 
-// noteFailure counts that the last active callee, if it is a preferred instance, has been replaced for a cause.
+// noteFailure updates the failure count of the last active callee, if failover.prefer names it. cause is why it was
+// replaced.
 func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause, now time.Time) {
 	if o.lastPreferred == 0 {
 		return

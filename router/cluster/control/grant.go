@@ -19,8 +19,9 @@ type queuedAsk struct {
 // pendingGrant is a registration that this member has granted as the owner, but that is not yet in the record list of the
 // callee's router.
 type pendingGrant struct {
-	to        member.ID
-	linkCount uint64 // Peer.linkCount when the grant was sent
+	to member.ID
+	// linkCount identifies the connection on which the approval was sent, by Peer.linkCount at that time.
+	linkCount uint64
 	key       registry.RecordKey
 	stamp     uint64
 	invoke    registry.Policy
@@ -154,7 +155,8 @@ func (m *Machine) policyInUse(v *registry.CalleeList, given []pendingGrant, sess
 	return registry.Single, false
 }
 
-// settleGrant removes a pendingGrant, because the registration's record has arrived or never will.
+// settleGrant stops tracking the approved registration k of the member to, because that member has announced the
+// registration or never will.
 func (m *Machine) settleGrant(to member.ID, k registry.RecordKey) {
 	key := k.Procedure()
 	rest := slices.DeleteFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to == to && g.key == k })

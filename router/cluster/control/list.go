@@ -118,8 +118,9 @@ func (m *Machine) OwnRecord(k registry.RecordKey) (registry.Record, bool) {
 	return e, ok
 }
 
-// fewRegistrations is the maximum number of a session's registrations that are sorted before removal, so that simulations
-// with small steps are reproducible. Sorting more in every step would take too long.
+// fewRegistrations is the maximum number of a session's registrations that are sorted before they are removed in batches of
+// Machine.MaxStepSize. Sorting makes simulations with a small batch size reproducible, but is too slow for more
+// registrations.
 const fewRegistrations = 16
 
 // ownKeys returns the keys of a local session's registrations, and if all is true also of its subscriptions and testaments,
@@ -303,7 +304,7 @@ func (m *Machine) onVersionProbed(p *Peer, probe uint64) {
 	}
 }
 
-// pull requests the whole list of a member, unless a request is open.
+// pull requests all sessions, registrations, subscriptions and testaments of p, unless such a request is pending.
 func (m *Machine) pull(p *Peer) {
 	if !m.Table.Flaw.Is(registry.FlawNoPull) && !p.pullSent {
 		p.pullSent = true
@@ -311,7 +312,7 @@ func (m *Machine) pull(p *Peer) {
 	}
 }
 
-// addCopy adds a record to the copy of a member's list.
+// addCopy adds e, a session, registration, subscription or testament at p, to this router's copy of p's records.
 func (m *Machine) addCopy(p *Peer, e registry.Record) {
 	if old, ok := m.copiedRecord(p, e.Key); ok {
 		if old == e {

@@ -110,7 +110,7 @@ type seal struct {
 	Slots registry.SlotSet
 }
 
-// sealed answers a seal once all round-robin calls that the former owner routed have arrived.
+// sealed answers a request to give up slots, once all round-robin calls that the former owner routed for them have arrived.
 type sealed struct {
 	_     struct{} `cbor:",toarray"`
 	Claim uint64
@@ -145,7 +145,7 @@ type promise struct {
 	Turns   []turnRecord
 }
 
-// ownership is a slot and the epoch of its owner.
+// ownership identifies one period of ownership of a slot (a hash bucket of procedures). Epoch grows with each new owner.
 type ownership struct {
 	_     struct{} `cbor:",toarray"`
 	Slot  registry.SlotID
@@ -177,7 +177,8 @@ type grant struct {
 	Stamp    uint64
 	Invoke   registry.Policy
 	Error    string
-	Text     string // the error's message, or else the public ID; see granted
+	// Text is the error's message or, on success, the registration ID that clients see.
+	Text string
 }
 
 // decline informs a procedure's owner that a registration that it granted will not be made.
@@ -207,7 +208,7 @@ type probe struct {
 	Probe uint64
 }
 
-// probed answers a probe.
+// probed answers a probe message. Its arrival shows that all earlier messages of its sender have arrived.
 type probed struct {
 	_     struct{} `cbor:",toarray"`
 	Probe uint64
@@ -220,7 +221,7 @@ type revoke struct {
 	Stamp uint64
 }
 
-// deposed informs the receiver that slots that it owns have been promised to another member.
+// deposed informs the receiver that the sender has accepted another member as the owner of Slots.
 type deposed struct {
 	_     struct{} `cbor:",toarray"`
 	Slots []ownership

@@ -88,8 +88,8 @@ func (m *Machine) replaceCallee(p *registry.Procedure, e *registry.Record, chang
 	m.noteListChange(p, e, before)
 }
 
-// noteListChange emits meta events that delete and recreate p if its public ID is no longer before. So subscribers never see
-// the ID of a registration change.
+// noteListChange emits meta events that delete and recreate p if the registration ID that clients see differs from the
+// argument before. So subscribers never see the ID of a registration change.
 func (m *Machine) noteListChange(p *registry.Procedure, e *registry.Record, before wamp.ID) {
 	if before == 0 || before == p.PublicID() || p.Key.IsService() {
 		return

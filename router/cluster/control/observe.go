@@ -40,11 +40,12 @@ type activeHistory struct {
 	latestPosition uint64 // the latest position in the order of succession so far
 	changes        []ActiveChange
 	counts         map[string]uint64 // maps each cause to its number of changes
-	// lastPreferred is the Standing.Identity of the callee in last if failover.prefer names it, and otherwise 0. lastSince
-	// is when that callee became active.
+	// lastPreferred identifies the most recently active instance if failover.prefer names it, and is otherwise 0. lastSince
+	// is when that instance became active.
 	lastPreferred uint64
 	lastSince     time.Time
-	failures      map[uint64]failureCount // in a row, by identity; see failbackWait
+	// failures maps each preferred instance to its consecutive failures, which delay a failback to it.
+	failures map[uint64]failureCount
 }
 
 func (o *activeHistory) start(t *registry.Table, v *registry.CalleeList) {
@@ -194,7 +195,7 @@ func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
 	return m.Resume != nil && m.State != Joining && term > announced
 }
 
-// recordChange counts a change, unless the same instance is active again.
+// recordChange adds a change of the active callee to the procedure's history, unless the same instance is active again.
 func (m *Machine) recordChange(w *watch, v *registry.CalleeList, now Activation, position uint64) {
 	if position != w.lastPosition && now.Stamp != w.last.Stamp && m.State != Joining && m.declaresActive(w.key) {
 		change := ActiveChange{At: m.Now.UnixMicro(), From: w.last, To: now}

@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxParked is how many parked registration requests Machine.Pending leaves out, so that they do not hold up other requests.
-// It is limited because each tick visits all requests.
+// maxParked is how many registration requests may wait for an unresponsive older session of their instance without counting
+// in Machine.Pending, where they would hold up other requests. It is limited because each tick visits all requests.
 const maxParked = 16 << 10
 
 // parkedAsks holds the registration requests that wait for an unresponsive older session of the same instance (a namesake).
@@ -17,7 +17,7 @@ const maxParked = 16 << 10
 type parkedAsks struct {
 	queues []*parkedQueue // in creation order, so that simulations are reproducible
 	byKey  map[parkedKey]*parkedQueue
-	// requests is the number of parked registration requests, including their dependents.
+	// requests is the number of registration requests in the queues, plus the later REGISTERs that wait for them.
 	requests int
 }
 
@@ -44,7 +44,7 @@ func (p *parkedAsks) add(a *pendingAsk, namesake wamp.ID) {
 	p.requests += 1 + len(a.dependents)
 }
 
-// release marks a as no longer parked, and updates p.requests.
+// release marks the registration request a as no longer waiting for an older session, and subtracts it from p.requests.
 func (p *parkedAsks) release(a *pendingAsk) {
 	if a.parked {
 		a.parked = false
@@ -52,7 +52,8 @@ func (p *parkedAsks) release(a *pendingAsk) {
 	}
 }
 
-// retryParked requeues the parked registration requests that no longer have to wait, as many as fit into one step.
+// retryParked requeues the registration requests that no longer have to wait for an older session of their instance. It
+// handles a limited number in each call.
 func (m *Machine) retryParked() {
 	room := m.MaxStepSize
 	for _, q := range m.parked.queues {

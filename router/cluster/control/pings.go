@@ -68,7 +68,8 @@ type pingHistory struct {
 	usedAt                  time.Time
 	// unregisteredAt is when a registration of the session was last removed.
 	unregisteredAt time.Time
-	// keepsOut is the calleePing.KeepsOut of the latest ping request.
+	// blocksRegister is true if, at the latest ping request, the session blocked a REGISTER by another session of its
+	// instance.
 	keepsOut bool
 	// waiting is the set of elections to wake when the session answers.
 	waiting map[election.Key]struct{}
@@ -80,8 +81,8 @@ type ping struct {
 	askers []*Peer // the members to answer; a nil entry is this member
 	// dropAt is when the session ends unless it has answered, or zero.
 	dropAt time.Time
-	// keepsOut is true if any request for this ping had calleePing.KeepsOut set. evaluatedAt is when updateSuspicion last
-	// evaluated the ping, or zero.
+	// blocksRegister is true if any request for this ping said that the session blocks a REGISTER by another session of its
+	// instance. evaluatedAt is when the consequences of the missing answer were last evaluated, or zero.
 	keepsOut    bool
 	evaluatedAt time.Time
 }

@@ -93,8 +93,8 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 	}
 }
 
-// updateRecord copies the ejection and the Standing from e to its entry in the callee list. The entry's position is
-// unchanged.
+// updateRecord copies the ejection and the failover state (Standing) from the registration e to its entry in the callee
+// list. The entry's position is unchanged.
 func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	p, ok := m.Table.Find(e.Key.Procedure())
 	if !ok || who != m.Self && m.Table.Flaw.Is(registry.FlawSecretEjection) {

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// RivalRetry is how long the owner waits for a revoked callee to leave the list before it revokes
-// it again.
+// RivalRetry is how long a procedure's owner waits for a conflicting registration to disappear before it revokes that
+// registration again.
 const RivalRetry = time.Second
 
 // rivals are the procedures that were registered with policy single on both sides of a split. The
@@ -17,13 +17,15 @@ const RivalRetry = time.Second
 type rivals map[wamp.ID]*registrationConflict
 
 type registrationConflict struct {
-	// survivor is the stamp of the callee that keeps its registration. Its router must answer a probe first, so that all
-	// earlier changes of its list have arrived. Otherwise a callee that has already left could displace another.
+	// survivor identifies the callee that keeps its registration, by its sort key (stamp). Its router must answer a probe
+	// message first, so that all of that router's earlier changes have arrived. Otherwise a callee that has already left
+	// could displace another.
 	survivor uint64
 	probe    uint64
-	// confirmed is true if the surviving callee is local, or its router has answered the probe.
+	// confirmed is true if the callee that keeps its registration is local, or its router's registrations are known to be
+	// current.
 	confirmed bool
-	after     time.Time // time of the next attempt
+	after     time.Time // when to try again to resolve the conflict
 }
 
 // noteRivals records p if it has several callees despite the policy single. All replicas do so, because any of them may

@@ -6,17 +6,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// keepRotationFor is how long a rotation is saved after the last callee has left the list. So it
-// continues when all callees of a procedure return from a restart or a lost connection.
+// keepRotationFor is how long a procedure's round-robin position is kept after its last callee has left. So the order
+// continues when all callees return from a restart or a lost connection.
 const keepRotationFor = time.Minute
 
-// savedRotation is the rotation of a procedure without callees.
+// savedRotation is the round-robin position of a procedure without callees.
 type savedRotation struct {
 	registry.Rotation
 	since time.Time
 }
 
-// saveRotation saves the rotation of a procedure that has lost its last callee.
+// saveRotation saves the round-robin position of a procedure that has lost its last callee.
 func (m *Machine) saveRotation(p *registry.Procedure) {
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
@@ -25,7 +25,7 @@ func (m *Machine) saveRotation(p *registry.Procedure) {
 	}
 }
 
-// restoreRotation restores the saved rotation of a procedure that has got its first callee.
+// restoreRotation restores the saved round-robin position of a procedure that has a callee again.
 func (m *Machine) restoreRotation(p *registry.Procedure) {
 	id := procedureRef{name: p.Key}
 	r, ok := m.savedRotations[id]
@@ -38,7 +38,7 @@ func (m *Machine) restoreRotation(p *registry.Procedure) {
 	p.Rotation = new(r.Rotation)
 }
 
-// dropExpired removes expired saved rotations and expired election state, at most once per second.
+// dropExpired removes expired round-robin positions and expired election state, at most once per second.
 func (m *Machine) dropExpired() {
 	if m.Now.Before(m.nextRotationExpiry) {
 		return

@@ -9,12 +9,13 @@ import (
 
 // Startup is the state that TryToServe keeps between calls, mainly about the other replicas that are starting.
 type Startup struct {
-	// AwaitsDeclarations is true if the replica must not serve because the declarations are not loaded yet. As an owner
-	// without them, it would refuse registrations that they allow, and grant registrations that they forbid.
+	// AwaitsDeclarations is true if the replica must not serve because the WampProcedures and WampServices are not loaded
+	// yet. It would otherwise refuse registrations that they allow, and accept registrations that they forbid.
 	AwaitsDeclarations bool
 
 	met map[member.ID]bool
-	// since is when a starting member was last added to met. contacts is the value of Findings.Contacts at that time.
+	// since is when this replica last discovered another starting replica. contacts is how many connections to the routers'
+	// load-balanced addresses had succeeded by then.
 	since    time.Time
 	contacts int
 }

@@ -37,13 +37,13 @@ type switchoverAsk struct {
 	Procedure *registry.ProcedureKey
 }
 
-// switchoverAnswer answers a switchoverAsk.
+// switchoverAnswer carries the outcome of a switchover back to the router that requested it.
 type switchoverAnswer struct {
 	Number  uint64
 	Outcome Switched
 }
 
-// switchoverCancel withdraws a switchoverAsk.
+// switchoverCancel asks the active callee's router to abort the switchover that the sender requested with Number.
 type switchoverCancel struct{ Number uint64 }
 
 func (*switchoverCancel) kind() MessageKind { return kindSwitchoverCancel }
@@ -52,7 +52,7 @@ func (*switchoverAsk) kind() MessageKind { return kindSwitchoverAsk }
 
 func (*switchoverAnswer) kind() MessageKind { return kindSwitchoverAnswer }
 
-// switchoverRequest is a switchoverAsk that waits for its answer.
+// switchoverRequest is a switchover that was forwarded to the active callee's router, and whose outcome has not arrived.
 type switchoverRequest struct {
 	number    uint64
 	peer      *Peer

@@ -19,8 +19,9 @@ type watch struct {
 	activeHistory
 }
 
-// touch schedules a check of p's active callee for the end of the step, and returns p's watch. It must be called before the
-// callee list changes. It returns nil for a procedure that has no active callee to report.
+// scheduleActiveCheck arranges for p's active callee to be checked for a change after the current input, and returns the
+// state that tracks it. It must be called before the callee list changes. It returns nil for a procedure that has no active
+// callee to report.
 func (m *Machine) touch(p *registry.Procedure, e *registry.Record) *watch {
 	w := m.failover.watches[p.ID]
 	if w == nil {
@@ -47,7 +48,8 @@ func (m *Machine) touchAll() {
 	}
 }
 
-// observeDirty reports the changes of active callees, and drops the watches that are not needed.
+// reportActiveChanges checks the procedures that are scheduled for it, and reports each change of an active callee. It stops
+// tracking procedures whose active callee follows from their callee list or their service.
 func (m *Machine) observeDirty() {
 	f := &m.failover
 	for _, key := range m.election.Out.Settled {
@@ -74,8 +76,8 @@ func (m *Machine) observeDirty() {
 	}
 }
 
-// observeWatch reports any change of the active callee of w, and deletes w if it is no longer needed. It returns false if a
-// change is not confirmed yet.
+// observeWatch reports any change of the active callee of the procedure that w tracks. It deletes w if the active callee
+// follows from the callee list or from the procedure's service. It returns false if a change is not confirmed yet.
 func (m *Machine) observeWatch(w *watch) bool {
 	v := registry.NoCallees
 	p, ok := m.Table.Procedures.Get(w.id)
@@ -96,10 +98,10 @@ func (m *Machine) observeWatch(w *watch) bool {
 	return true
 }
 
-// decidedByService reports whether a procedure needs no watch, because its service's election decides for all of its
-// callees.
+// decidedByService reports whether the election of a procedure's service decides for all of its callees, so that its active
+// callee need not be tracked separately.
 func (m *Machine) decidedByService(key registry.ProcedureKey, v *registry.CalleeList) bool {
-	if len(v.Entries) == 0 { // a pattern can match ever more procedures, so do not keep their watches
+	if len(v.Entries) == 0 { // a pattern can match ever more procedures, so stop tracking them
 		d := m.Table.Declaration(key)
 		return d != nil && d.Service != "" && !key.IsService()
 	}

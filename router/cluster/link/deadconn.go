@@ -36,7 +36,7 @@ var (
 // readWatch measures how long one connection has delivered no data. Its durations are sums of CheckInterval, so a pause of
 // this process does not add to them.
 type readWatch struct {
-	// reads is frameReader.reads at the last check, and idle is how long it has had that value.
+	// reads is the connection's read counter at the last check, and idle is how long the counter has not changed.
 	reads uint64
 	idle  time.Duration
 	// overdue is the part of idle in which the reader waited while the other connection delivered.

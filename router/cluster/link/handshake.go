@@ -69,7 +69,8 @@ type welcome struct {
 	Refused string `cbor:"1,keyasint,omitempty"`
 	// Protocol is the version that both sides use from now on.
 	Protocol int `cbor:"2,keyasint,omitempty"`
-	// Pings and Padding mean the same as Hello.Pings and paddedHello.Padding, for the accepting side.
+	// Pings is true if the accepting side sends pings and accepts fully padded handshakes. Padding is filler that tests
+	// whether the network path carries large packets.
 	Pings   bool   `cbor:"3,keyasint,omitempty"`
 	Padding []byte `cbor:"4,keyasint,omitempty"`
 }

@@ -35,11 +35,12 @@ type Link struct {
 	calls        *stream
 	UpSince      time.Time
 	lastReceived atomic.Int64  // when data last arrived, in nanoseconds since the link came up
-	peerSent     atomic.Uint64 // beat.sent of the latest heartbeat from the other side
-	peerSlow     atomic.Bool   // whether the other side's latest heartbeat had beat.slow
+	peerSent     atomic.Uint64 // the timestamp in the other side's latest heartbeat
+	peerSlow     atomic.Bool   // true if the other side has announced a lack of CPU
 	slowNotice   slowNotice    // whether the other side knows that this side is slow
 	starvation   *starvation   // detects a lack of CPU here; shared by the links of a Mesh
-	paddings     *paddings     // shared by the links of a Mesh
+	// paddings records the members whose network path is tested for large packets. The links of a Mesh share it.
+	paddings     *paddings
 	largePingDue atomic.Bool   // the next heartbeat is followed by a large ping
 	movedStreams atomic.Int32  // number of connections that have been moved to direct ones
 	handling     atomic.Bool   // control messages are being handled, so later data is not read yet
@@ -82,7 +83,7 @@ func (l *Link) move(calls bool, to *stream) error {
 	return nil
 }
 
-// noteReceived notes that data has arrived.
+// noteReceived records the current time as the other router's last sign of life.
 func (l *Link) noteReceived() { l.lastReceived.Store(int64(time.Since(l.UpSince))) }
 
 // Handler handles the events of a link. Different functions are called by different goroutines, but
@@ -106,7 +107,7 @@ type Handler struct {
 	Ping func(via *backlog.Via, large bool)
 }
 
-// Close closes the link. Run returns the why of the first call.
+// Close closes the link. Run returns the error that was passed to the first call of Close.
 func (l *Link) Close(why error) {
 	l.once.Do(func() {
 		l.reason = why

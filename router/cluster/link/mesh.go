@@ -23,7 +23,7 @@ type Neighbor struct {
 
 // Mesh keeps one link to every other member. Of two members the one with the smaller name dials.
 type Mesh struct {
-	self     Hello // template with Least, Most, Cluster, From, Replica and Pings
+	self     Hello // this router's part of every handshake
 	listener net.Listener
 	dialer   Dialer
 	tls      *tls.Config

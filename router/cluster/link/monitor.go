@@ -86,7 +86,7 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 		absent         silenceWatch
 		dead           deadConnections
 		silent         bool
-		announced      bool // beat.slow of the last heartbeat
+		announced      bool // true if the last heartbeat announced a lack of CPU
 		lastBeat       time.Time
 	)
 	lastCheck := time.Now()

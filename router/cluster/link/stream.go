@@ -53,13 +53,13 @@ type stream struct {
 	buf           backlog.Buffer
 	closed        bool
 	writerIdle    bool // the writer goroutine is blocked on the channel wake
-	flushPromised bool // a backlog.Via will call Flush, so no wake-up is needed
+	flushPromised bool // a sender will call Flush, so the writer need not be woken
 	wake          chan struct{}
 	room          chan struct{} // closed when there is room again; nil if no sender waits
 
 	protocol    int  // the version that was agreed in the handshake
 	peerPings   bool // the other side has announced pings in the handshake
-	peerPadding int  // the size of the padding in the other side's welcome
+	peerPadding int  // bytes of filler in the other side's handshake answer
 	move        move
 }
 
@@ -192,7 +192,7 @@ func (s *stream) write() error {
 	}
 }
 
-// signalRoom wakes senders in waitRoom if there is room. mu must be held.
+// signalRoom wakes the blocked senders if the send buffer is no longer full. mu must be held.
 func (s *stream) signalRoom() {
 	if s.room != nil && s.waiting() < softLimit {
 		close(s.room)

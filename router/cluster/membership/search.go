@@ -27,8 +27,8 @@ const (
 	// firstTries is the number of parallel connections first made to each load-balanced address in Peers.Join. With three
 	// replicas behind the address, the probability of missing one of them is 0.2 %, and of missing two 2e-8.
 	firstTries = 16
-	// incompatibleTTL is how long Findings.Foreign stays true after a connection to Peers.Join reached an incompatible
-	// replica. The finding must outlast the next attempts, which may reach other replicas.
+	// incompatibleTTL is how long the search remembers that a load-balanced address led to a replica with an incompatible
+	// version. It must outlast the next attempts, which may reach other replicas.
 	incompatibleTTL = 5 * time.Second
 )
 
@@ -72,7 +72,8 @@ func newSearch(c *Config) *search {
 	return s
 }
 
-// SetPeers replaces the value from Config.Peers, and wakes JoinShared.
+// SetPeers updates the expected number and the load-balanced addresses of the replicas, and wakes the goroutine that tries
+// those addresses.
 func (s *search) SetPeers(p founding.Peers) {
 	s.mu.Lock()
 	if !slices.Equal(p.Join, s.peers.Join) {

@@ -23,7 +23,7 @@ const TickInterval = 20 * time.Millisecond
 // Driver provides a Core with a clock and with goroutines, and receives its output.
 type Driver interface {
 	calls.Clock
-	// Go runs f soon, outside of the current step.
+	// Go runs f soon in the background, without the core's mutex.
 	Go(f func())
 	// Output receives a part of the output of a step: callbacks, meta events, revocations and messages for
 	// sessions. The core is locked, so Output must only queue them, in their order. It must not keep the slices.
@@ -52,7 +52,8 @@ type Config struct {
 	Random func(n int64) int64
 	// Pending calls its argument for each call that was delivered to a local callee and is not answered yet.
 	Pending func(func(calls.Callee, calls.Caller))
-	// MinBatch overrides minBatch if it is not 0. Simulations lower it, because they make few requests at a time.
+	// MinBatch, if not 0, is how many simultaneous requests form a batch for which later requests wait. Simulations lower
+	// it, because they make few requests at a time.
 	MinBatch int
 }
 
@@ -70,8 +71,8 @@ type Core struct {
 	intake   intake
 	minBatch int
 	leases   leaseQueue
-	sessions fair.Lock // serializes StepInOrder, fairly among realms
-	// inOrder is the number of goroutines that hold or wait for the lock sessions.
+	sessions fair.Lock // admits one session's operation at a time, fairly among realms
+	// inOrder is the number of goroutines in StepInOrder that hold or wait for the lock Core.sessions.
 	inOrder atomic.Int32
 
 	// grewAt is when the cluster size was last raised, in registry.MonotonicNanos. It is taken after the announcement was
@@ -81,11 +82,13 @@ type Core struct {
 	mu sync.Mutex
 	// links maps each member that the machine considers linked, and no other, to its current link.
 	links map[member.ID]Link
-	// fences holds the machine's unanswered fences. They wait only for members in links.
+	// fences tracks the unanswered markers that were sent behind calls, to learn when those calls have arrived. They wait
+	// only for members in links.
 	fences peer.Fences
 	// intakeFull is true if the machine has reached MaxPending, so that queued requests must wait.
 	intakeFull bool
-	// stalledAt is when a few queued requests are next admitted although intakeFull is true; see stallTime.
+	// stalledAt is when a few queued requests are next admitted although the limit of pending requests is reached, so that
+	// stuck requests do not block all realms.
 	stalledAt time.Time
 	// batching is true while the intake queue is paused until the machine's current batch of requests is answered.
 	batching bool
@@ -109,7 +112,7 @@ func New(config Config) *Core {
 	return c
 }
 
-// Lock keeps steps from running, so that the machine can be read.
+// Lock acquires the core's mutex, so that c.Machine can be read safely.
 func (c *Core) Lock() { c.mu.Lock() }
 
 // Unlock releases the mutex that Lock has acquired.

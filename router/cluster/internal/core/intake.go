@@ -227,7 +227,7 @@ func (c *Core) ForgetRealm(realm string) {
 	}
 }
 
-// Submitted returns a channel that has a token when Admit may have work.
+// Submitted returns a channel that is signaled when sessions' requests may be queued. The receiver should call Admit.
 func (c *Core) Submitted() <-chan struct{} { return c.intake.wake }
 
 // Admit passes some submitted requests to the machine in one step. It reports whether more requests are ready, so that it
@@ -244,7 +244,7 @@ func (c *Core) Admit() (more bool) {
 	return more
 }
 
-// takeRoom returns how many requests may enter the machine in this step.
+// takeRoom returns how many queued requests may be passed to the control state machine now.
 func (c *Core) takeRoom() int {
 	now := c.Machine.Now
 	if !c.intakeFull {
@@ -259,7 +259,8 @@ func (c *Core) takeRoom() int {
 	return min(max(room, 0), maxRequestsPerStep)
 }
 
-// isStalled reports whether some requests may enter the machine although it is full.
+// isStalled reports whether the control state machine has been at its limit of pending requests for so long that a few more
+// are admitted anyway.
 func (c *Core) isStalled() bool { return c.intakeFull && !c.Machine.Now.Before(c.stalledAt) }
 
 // admit runs requests on the machine and ends the step. If there are at least minBatch, it pauses the intake queue until

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxQueuedLeases is the number of one session's queued lease requests at which QueueLease runs a step itself. That limits
-// the queue, and one session's share of a step.
+// maxQueuedLeases is the number of one session's queued lease requests at which QueueLease blocks and processes the queue
+// itself. That limits the queue's length, and how long one session occupies the core's mutex.
 const maxQueuedLeases = 64
 
 // leaseQueue holds the lease operations that no step has run yet. Every step runs all of them first. So an operation waits
@@ -61,7 +61,7 @@ func (c *Core) QueueLease(session wamp.ID, do func(*control.Machine)) {
 	}
 }
 
-// HurryLeases triggers a step, so that the queued lease requests need not wait for the next tick.
+// HurryLeases has the queued lease requests processed soon, instead of at the next tick.
 func (c *Core) HurryLeases() { c.intake.signal() }
 
 // StepLease runs do on the machine after the queued lease requests, and returns when it has run. Concurrent callers share

@@ -76,8 +76,8 @@ func (c *Core) ReceiveMessages(from member.ID, messages []control.Message) {
 	}
 }
 
-// ReceiveFrame handles a fence, the answer to a fence, or a frame that concerns calls. Only the answer to a fence needs the
-// core's mutex.
+// ReceiveFrame handles a frame that concerns calls, a fence (a marker whose answer shows that earlier calls have arrived),
+// or the answer to a fence. Only that answer needs the core's mutex.
 func (c *Core) ReceiveFrame(from *registry.Member, f *wire.Frame) {
 	switch f.Kind {
 	case wire.KindFence:

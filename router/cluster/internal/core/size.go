@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// SetQuorum runs [control.Machine.SetQuorum] in a step, and records the time if the cluster size grows.
+// SetQuorum sets the number of replicas of which a majority is needed, or 0 for Available mode. It records the time if the
+// number grows.
 func (c *Core) SetQuorum(replicas int) {
 	grows := false
 	c.Step(func(m *control.Machine) {

@@ -36,7 +36,8 @@ type DevConfig struct {
 	// Documents are files and folders to serve and watch. Without any, the realm "realm1" is open
 	// to everyone.
 	Documents []string
-	// OpenRealms applies [AddOpenRealms] to the documents.
+	// OpenRealms serves each realm that the procedures and services name as open to everyone, unless Documents contains a
+	// WampRealm. See [AddOpenRealms].
 	OpenRealms bool
 	Version    string
 	Limits     transport.Config
@@ -45,9 +46,10 @@ type DevConfig struct {
 	// Configure may change the configuration of router i before it starts.
 	Configure func(i int, c *v1alpha1.RouterConfiguration)
 	Pprof     bool
-	// PromptRefusals sets [Config.PromptRefusals] for each router.
+	// PromptRefusals makes each router answer failed authentications without a delay.
 	PromptRefusals bool
-	// AuthenticatorWait sets [Config.AuthenticatorWait] for each router.
+	// AuthenticatorWait is how long a client waits for an authenticator that is not registered. See
+	// [Config.AuthenticatorWait].
 	AuthenticatorWait time.Duration
 	// Logger defaults to slog.Default().
 	Logger *slog.Logger

@@ -8,12 +8,13 @@
 // # Starting and stopping
 //
 // A starting router joins the routers that already serve. It is ready when it has received the registration lists of all of
-// them, and owns its share of the slots. If a client connects earlier, its log-in waits for the join, at most until 2 s
-// after the start. Package founding decides what happens when no router serves yet.
+// them, and owns its share of the slots, the hash buckets that assign procedures to routers. If a client connects earlier,
+// its log-in waits for the join, at most until 2 s after the start. Package founding decides what happens when no router
+// serves yet.
 //
-// A router that is told to stop becomes unready at once, and keeps serving for drainDelay. Then it hands over its slots,
-// lets its open calls end, and closes its sessions in waves (drain.go, session/goaway.go). Package departure chooses when to
-// close each session.
+// A router that is told to stop becomes unready at once, and keeps serving for drainDelay. Then it hands the procedures that
+// it coordinates over to other routers, lets its open calls end, and closes its sessions in batches (drain.go,
+// session/goaway.go). Package departure chooses when to close each session.
 //
 // # Speed
 //

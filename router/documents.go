@@ -57,7 +57,7 @@ func (r *Router) hasReadDocuments() bool {
 	}
 }
 
-// maxWarnings is the most warnings about the served documents that Router.State reports.
+// maxWarnings is the most warnings about the served realms, services and procedures that Router.State reports.
 const maxWarnings = 20
 
 // serveDocuments puts the realms, procedures and webhooks of docs into effect, and returns warnings about them, one per

@@ -97,8 +97,8 @@ func admitTime(ctx context.Context) time.Duration {
 	return admitWhileDraining
 }
 
-// handOver transfers this router's slots to the other routers. It uses at most a third of the time until the deadline of
-// ctx.
+// handOver transfers this router's slots, the hash buckets of procedures that it coordinates, to the other routers. It uses
+// at most a third of the time until the deadline of ctx.
 func (r *Router) handOver(ctx context.Context) {
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc

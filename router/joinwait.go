@@ -14,8 +14,8 @@ import (
 // wait until the router has joined the cluster. A router that cannot join admits clients after joinWait, and serves them
 // alone.
 //
-// Log-ins also wait until the documents are read. Otherwise they would get no_such_realm, after which Autobahn|JS never
-// reconnects.
+// Log-ins also wait until the router has loaded its realms. Otherwise they would get no_such_realm, after which Autobahn|JS
+// never reconnects.
 
 const (
 	// joinWait is the time after the router's start at which log-ins stop waiting for it to join the cluster.
@@ -24,7 +24,7 @@ const (
 	joinPoll = 5 * time.Millisecond
 )
 
-// endJoinWait closes joinWaitOver as soon as the router has joined the cluster, or after joinWait.
+// endJoinWait lets waiting log-ins proceed as soon as the router has joined the cluster, or after joinWait.
 func (r *Router) endJoinWait() {
 	defer close(r.joinWaitOver)
 	ctx, cancel := context.WithTimeout(r.ctx, joinWait)
@@ -34,8 +34,9 @@ func (r *Router) endJoinWait() {
 	}
 }
 
-// awaitJoined implements login.Config.AwaitJoined. It waits for at most half of the time until the deadline of ctx, which
-// leaves the rest for the log-in itself.
+// awaitJoined delays a log-in until the starting router has loaded its realms, and has joined the cluster or given up
+// waiting for that. It waits for at most half of the time until the deadline of ctx, which leaves the rest for the log-in
+// itself.
 func (r *Router) awaitJoined(ctx context.Context) {
 	if r.joined.Load() && r.hasReadDocuments() {
 		return

@@ -33,7 +33,7 @@ func (r *Router) reports() map[string]admin.Report {
 	}
 }
 
-// documents returns the documents that are served, or nil.
+// documents returns the realms, services and procedures that the router serves, or nil.
 func (r *Router) documents() *config.Documents {
 	r.applying.Lock()
 	defer r.applying.Unlock()

@@ -70,7 +70,8 @@ type Config struct {
 
 	Logger *slog.Logger
 
-	// openRealms is DevConfig.OpenRealms.
+	// openRealms is true if, in the absence of any WampRealm, the realms that procedures and services name are open to
+	// everyone. Only development clusters set it.
 	openRealms bool
 }
 
@@ -107,14 +108,14 @@ type Router struct {
 	logins   *login.Gate
 	served   atomic.Pointer[v1alpha1.RouterDocumentsState]
 	applying sync.Mutex        // held while documents are applied
-	applied  *config.Documents // the last valid documents; guarded by applying
+	applied  *config.Documents // the last valid realms, services and procedures; guarded by applying
 	keys     keyReport
 	joined   atomic.Bool // true once the router has joined the cluster
 	// joinWaitOver is closed when log-ins no longer wait for the router to join the cluster; see joinwait.go.
 	joinWaitOver chan struct{}
-	// documentsRead is closed when the first documents are served, or have proved invalid.
+	// documentsRead is closed when the first set of realms, services and procedures is served, or has proved invalid.
 	documentsRead chan struct{}
-	loaded        atomic.Bool // documents were applied at least once
+	loaded        atomic.Bool // true once a set of realms, services and procedures has been applied
 	quorum        atomic.Int64
 	draining      atomic.Bool // the router was told to stop
 	stopped       atomic.Bool // drainDelay is over, and Drain has begun

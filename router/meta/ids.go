@@ -56,9 +56,9 @@ func (m *Meta) subscriptionID(receiver wamp.ID, s *cluster.SubscriptionInfo) wam
 	return s.ID
 }
 
-// listedID returns the id under which a list procedure reports a registration or subscription. If the list is restricted to
-// the session holder, it uses that session's ids; if holder is 0, it uses the caller's. idOf returns the id by which a local
-// session knows the entry.
+// listedID returns the id under which wamp.registration.list or wamp.subscription.list reports an entry, since sessions may
+// know the same entry by different ids. holder is the session to which the list is restricted, and whose ids are used. If
+// holder is 0, the caller's ids are used. idOf returns the id by which a local session knows the entry.
 func (m *Meta) listedID(a *arguments, holder, public wamp.ID, idOf func(session wamp.ID) wamp.ID) wamp.ID {
 	if holder == 0 {
 		return idOf(a.caller.ID)
@@ -69,8 +69,9 @@ func (m *Meta) listedID(a *arguments, holder, public wamp.ID, idOf func(session 
 	return session.ExchangeID(public, holder)
 }
 
-// eachPublicID calls found with each public id from which id may have been derived, until found returns true. It tries id
-// itself first, then reads it as an id that the caller was given, and then as another session's.
+// eachPublicID calls found with each cluster-wide (public) id that a client's registration or subscription id may stand for,
+// until found returns true. It tries id itself first, then reads it as an id specific to the caller's session, and then as
+// another session's.
 func (m *Meta) eachPublicID(a *arguments, id wamp.ID, found func(public wamp.ID) bool) {
 	if found(id) || found(session.ExchangeID(id, a.caller.ID)) {
 		return

@@ -97,8 +97,8 @@ func (m *Meta) publishElection(e *cluster.MetaEvent) (ofService bool) {
 	return true
 }
 
-// StartCancelable is like Start, but also returns a function that cancels the call. cancel is nil if the call cannot be
-// canceled.
+// StartCancelable begins a call of a meta procedure that may have to wait, and passes the answer to done. started is false
+// for all other procedures. cancel cancels the call, and is nil if that is not possible.
 func (m *Meta) StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool) {
 	if realm, ok := m.realm.(serviceRealm); ok && procedure == contract.LeaseProcedure {
 		m.startLease(realm, newArguments(caller, procedure, p), done)

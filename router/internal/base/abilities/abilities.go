@@ -30,14 +30,16 @@ const (
 type Abilities struct {
 	// Heartbeats is true if the router, while it is busy, sends a heartbeat every second to a client that has pinged.
 	Heartbeats bool
-	// MarksRefusals is true if the router adds refusals.Mark to the errors with which it refuses calls, and to no others.
+	// MarksRefusals is true if the router adds the keyword argument refusals.Mark ("not executed") to the errors with which
+	// it refuses calls, and to no others.
 	MarksRefusals bool
 	// TimeoutInSeconds is true if the unit of the call option timeout is seconds, and not milliseconds.
 	TimeoutInSeconds bool
-	// MarksTimeouts is true if a timeout error carries refusals.Mark exactly when no callee has received the call.
+	// MarksTimeouts is true if a timeout error carries the keyword argument refusals.Mark ("not executed") exactly when no
+	// callee has received the call.
 	MarksTimeouts bool
-	// DrainsPublications is true if the guarantee that a stopping router's GOODBYE makes for unanswered calls also holds for
-	// acknowledged publications.
+	// DrainsPublications is true if a stopping router's GOODBYE tells the client which unanswered publications with
+	// acknowledge were not executed, as it does for unanswered calls.
 	DrainsPublications bool
 	// MaxMessageSize is the size in bytes of the largest message that the router accepts, or 0 if that is not known.
 	MaxMessageSize int

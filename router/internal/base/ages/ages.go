@@ -14,12 +14,13 @@ import (
 )
 
 const (
-	// maxRuns limits the entries of an encoded list. If more are needed, the youngest calls lose their age.
+	// maxRuns limits the entries of an encoded list of calls' waiting times. If more are needed, the youngest calls are left
+	// out, and so lose their queue positions.
 	maxRuns = 4096
-	// precision bounds the error of an age. Calls that are encoded as one entry all get the age of the youngest, so a call
-	// can lose up to 1/precision of its age.
+	// precision bounds the error in a call's encoded waiting time. Calls that share one entry all get the time of the
+	// youngest, so a call can lose up to 1/precision of its waiting time.
 	precision = 200
-	// listTTL is how long a received list of ages stays valid.
+	// listTTL is how long the calls' waiting times from a stopping router stay valid after they are received.
 	listTTL = 10 * time.Second
 )
 
@@ -30,8 +31,8 @@ type Call struct {
 	Since time.Time
 }
 
-// message is the wire format of a list of ages. Routers of different releases exchange it. It contains no timestamps, since
-// clocks may differ.
+// message is the wire format of the waiting times of a moving client's calls. Routers of different releases exchange it. It
+// contains no timestamps, since clocks may differ.
 type message struct {
 	Runs []run `cbor:"runs"`
 }
@@ -47,7 +48,7 @@ type run struct {
 func Encode(calls []Call, now time.Time) []byte {
 	slices.SortStableFunc(calls, func(a, b Call) int { return a.Since.Compare(b.Since) })
 	var runs []run
-	var youngest time.Duration // the minimum age of a call that may still join the last run
+	var youngest time.Duration // the minimum waiting time of a call that may still share the last entry
 	for _, c := range calls {
 		age := now.Sub(c.Since)
 		if len(runs) == 0 || string(runs[len(runs)-1].URI) != c.URI || age < youngest {
@@ -68,13 +69,15 @@ func Encode(calls []Call, now time.Time) []byte {
 	return encoded
 }
 
-// List holds the ages that the calls of a client's new session have yet to inherit. The zero value is empty.
+// List holds how long a client's calls had waited at a stopping router, until the client repeats them in its new session.
+// The zero value is empty.
 type List struct {
 	runs     []run
 	received time.Time
 }
 
-// Decode parses the result of another router's Encode. The ages are taken as of now.
+// Decode parses the list of calls and waiting times that another router's Encode has produced. The times are counted back
+// from now.
 func Decode(encoded []byte, now time.Time) (List, error) {
 	var m message
 	if err := cbor.Unmarshal(encoded, &m); err != nil {
@@ -106,5 +109,5 @@ func (l *List) Take(uri string, now time.Time) time.Time {
 	return since
 }
 
-// Empty reports whether Take will return no further age.
+// Empty reports whether no waiting time is left for a repeated call to inherit.
 func (l *List) Empty() bool { return len(l.runs) == 0 }

@@ -9,21 +9,22 @@ import (
 )
 
 const (
-	firstPieceSize = 2 << 10   // initial capacity of a Buffer's first piece
-	maxSmallPiece  = 32 << 10  // largest capacity of a piece of small frames
-	minLargePiece  = 128 << 10 // least capacity of all other pieces
+	firstPieceSize = 2 << 10   // initial capacity of a Buffer's first chunk
+	maxSmallPiece  = 32 << 10  // largest capacity of a buffer chunk that small frames share
+	minLargePiece  = 128 << 10 // smallest capacity of any larger chunk
 )
 
 // Buffer collects frames that wait to be written, in pieces. Small frames share a piece, which
 // grows to 32 KiB. A frame that does not fit begins another piece, so that no large frame is
 // copied. All memory comes from pools, and an empty buffer has none. The zero Buffer is empty.
 type Buffer struct {
-	// Last is the piece to which the next frame is appended, after a call of Room. It is nil while nothing is queued.
+	// Last is the chunk of the buffer to which the next frame is appended, once Room has made space. It is nil while nothing
+	// is queued.
 	Last []byte
 	box  *[]byte
 	full []Piece // the pieces before Last
 	size int     // unwritten bytes in full
-	cost int     // the Piece.Cost of Last
+	cost int     // the capacity of Last if that is a large chunk, and otherwise 0
 
 	// Grown is the change in the memory of large pieces, in bytes, since the caller last reset the field to 0. It may be
 	// negative.
@@ -34,11 +35,11 @@ type Buffer struct {
 type Piece struct {
 	all     []byte
 	written int
-	box     *[]byte // the pooled pointer, which Return reuses
+	box     *[]byte // the pointer from the sync.Pool, which Return reuses
 	cost    int
 }
 
-// Cost returns the number of bytes that the piece added to Buffer.Grown: its capacity, or 0 for a small piece.
+// Cost returns the memory, in bytes, that was added to Buffer.Grown for this chunk: its capacity, or 0 for a small chunk.
 func (p *Piece) Cost() int { return p.cost }
 
 // Bytes returns the bytes that are not written yet.
@@ -119,7 +120,7 @@ func (b *Buffer) PutBack(pieces []Piece) {
 	}
 }
 
-// Drop empties the buffer without writing it, and returns the sum of Piece.Cost.
+// Drop empties the buffer without writing it, and returns the total capacity of its large chunks (see Piece.Cost).
 func (b *Buffer) Drop() (cost int) {
 	for _, p := range b.Take(nil) {
 		cost += p.cost

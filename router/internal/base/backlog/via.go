@@ -13,7 +13,8 @@ type Flusher interface {
 	Flush(now bool)
 }
 
-// EncodedSender is a connection that can queue an encoded message and postpone the write until the Via is flushed.
+// EncodedSender is a connection that can queue an encoded message, and postpone the write until the sending goroutine
+// flushes via, its batch of pending writes.
 type EncodedSender interface {
 	SendEncodedVia(via *Via, message []byte) error
 }
@@ -47,8 +48,8 @@ type Loop interface {
 
 var lastNumber atomic.Uint32
 
-// Number returns a number that identifies the Via's goroutine, for spreading goroutines over shards. It returns 0 for a nil
-// Via.
+// Number returns a number that identifies the reading goroutine that owns v, for spreading goroutines over shards. It
+// returns 0 if v is nil.
 func (v *Via) Number() uint32 {
 	if v == nil {
 		return 0
@@ -85,7 +86,8 @@ func (v *Via) readClock() Moment {
 	return v.now
 }
 
-// Received counts a received message.
+// Received counts a message that the goroutine has read. After several messages, Flush wakes the writer goroutines instead
+// of writing directly.
 func (v *Via) Received() { v.received++ }
 
 // Busy makes the next Flush wake the connections' writer goroutines instead of writing directly.
@@ -95,8 +97,8 @@ func (v *Via) Busy() { v.received = 2 }
 // that.
 func (v *Via) Promise(f Flusher) { v.toFlush = append(v.toFlush, f) }
 
-// Flush flushes the registered connections. The goroutine must call it before it reads again, and
-// when it ends. Before any other wait it calls BeforeWait.
+// Flush starts the writes of all connections for which the goroutine has queued messages. The goroutine must call it before
+// it reads again, and when it ends. Before any other wait it calls BeforeWait.
 func (v *Via) Flush() {
 	now := v.received <= 1 || v.loop != nil
 	v.received, v.now = 0, 0
@@ -157,7 +159,8 @@ func (v *Via) InLoop() bool { return v != nil && v.loop != nil }
 // EnterLoop records that the goroutine of an event loop reads the next messages.
 func (v *Via) EnterLoop(loop Loop) { v.loop = loop }
 
-// LeaveLoop reverts EnterLoop. It appends the registered connections to dst, for the loop to flush.
+// LeaveLoop records that the reader no longer runs in an event loop. It appends the connections with postponed writes to
+// dst, for the loop to flush.
 func (v *Via) LeaveLoop(dst []Flusher) []Flusher {
 	dst = append(dst, v.toFlush...)
 	clear(v.toFlush)

@@ -6,14 +6,15 @@ const (
 	// LinkWork is the most bytes that the reader of a link between routers converts or compresses itself. It is low because
 	// that goroutine serves the clients of all realms.
 	LinkWork = 16 << 10
-	// clientWork is the counterpart of LinkWork for all other senders. They need a limit because they may hold a lock that a
-	// link's reader needs.
+	// clientWork is the most bytes that a sender converts or compresses itself, unless it reads a link between routers. Such
+	// senders need a limit because they may hold a lock that a link's reader needs.
 	clientWork = 256 << 10
-	// compressionSetup is the fixed cost of compressing a message, expressed as bytes charged against LinkWork.
+	// compressionSetup is the fixed cost of compressing a message, expressed as an equivalent number of bytes. It counts
+	// against LinkWork.
 	compressionSetup = 2 << 10
 )
 
-// SetLinkReader records that the Via's goroutine reads a link to another router.
+// SetLinkReader records that the goroutine that owns v reads a link to another router.
 func (v *Via) SetLinkReader() { v.linkReader = true }
 
 // MayBeLinkReader reports whether the goroutine reads a link to another router. It also returns true for a nil Via, whose

@@ -27,7 +27,8 @@ type Budget struct {
 	// enforces the realm's memory limit; it is charged in addition to the parents. See realms.go.
 	floor    atomic.Int64
 	realmCap *Budget
-	// ceiling limits the parent's usage up to which floor is honored. It is nil if floor is always honored.
+	// ceiling restricts the budget's guaranteed memory (floor) to times when the parent's usage is below a threshold. It is
+	// nil if the guarantee always applies.
 	ceiling atomic.Pointer[ceiling]
 
 	waiting atomic.Int32
@@ -51,7 +52,7 @@ func New(limit int64, parent *Budget) *Budget {
 }
 
 const (
-	// Small is the largest request, in bytes, that may use the reserve of a budget from NewWithReserve.
+	// Small is the largest request, in bytes, that may exceed the limit of a budget from NewWithReserve.
 	Small = 32 << 10
 	// reservePart sets the size of the reserve for small requests, which is limit/reservePart.
 	reservePart = 4

@@ -9,18 +9,18 @@ package budget
 // ceiling restricts a realm's floor (its guaranteed memory) until the router has had room to set that floor aside. Both
 // fields are compared with the used bytes of the budget's parent.
 type ceiling struct {
-	// maxUsed is the parent budget's usage, in bytes, up to which the realm's floor is honored.
+	// maxUsed is the parent budget's usage, in bytes, up to which the realm gets its guaranteed memory.
 	maxUsed int64
-	// shared is the parent budget's usage at which the reserve for floors begins. Up to that usage, the reserve has room for
-	// the floors of all realms.
+	// shared is the parent budget's usage at which the reserve for the realms' guaranteed memory begins. Up to that usage,
+	// the reserve has room for the guarantees of all realms.
 	shared int64
 }
 
 // unservedCeiling disables the floor (the guaranteed memory) of a realm that the router does not serve.
 var unservedCeiling = &ceiling{shared: -1}
 
-// belowCeiling reports whether b may use its floor (its guaranteed memory) for n more bytes. It removes the ceiling for good
-// once the parent has room for all floors.
+// belowCeiling reports whether b may use its guaranteed memory for n more bytes. Once the parent has room for the guarantees
+// of all realms, it makes b's guarantee unconditional.
 func (b *Budget) belowCeiling(n int64) bool {
 	c := b.ceiling.Load()
 	if c == nil {
@@ -33,10 +33,11 @@ func (b *Budget) belowCeiling(n int64) bool {
 	return used+n <= c.maxUsed
 }
 
-// assureFloors removes the ceilings of budgets, which must share one parent, if the reserve has room for all their floors.
-// Otherwise it sets the remaining ceilings so that the floors of the budgets without a ceiling stay available.
+// assureFloors makes the guaranteed memory (floor) of each budget unconditional, if reserve has room for all of the
+// guarantees. Otherwise it restricts the guarantees that are still conditional, so that the unconditional ones can be kept.
+// The budgets must share one parent.
 func assureFloors(budgets []*Budget, shared, reserve int64) {
-	var assured, wanted int64 // the unused parts of the floors
+	var assured, wanted int64 // guaranteed bytes not yet used, of unconditional and of conditional guarantees
 	var waiting []*Budget
 	for _, b := range budgets {
 		unused := max(0, b.floor.Load()-b.Used())

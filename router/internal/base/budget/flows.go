@@ -10,17 +10,19 @@ import (
 // reaches that threshold first, and some memory always remains for smaller flows (Choudhury and Hahne, "Dynamic queue length
 // thresholds", 1998).
 const (
-	// flowFactor limits one flow of queue.fairness to this multiple of the free memory. So a single flow can fill four
-	// fifths of a budget.
+	// flowFactor limits the waiting calls of one caller, as queue.fairness groups them, to this multiple of the free memory.
+	// So a single caller can fill four fifths of a budget.
 	flowFactor = 4
-	// smallFlow is the size in bytes up to which CheckShare always accepts a flow.
+	// smallFlow is how many bytes the waiting calls of one caller, as queue.fairness groups them, may hold without exceeding
+	// a fair share.
 	smallFlow = 64 << 10
-	// flowPause is how long a flow that CheckShare has refused waits before it tries again.
+	// flowPause is how long a caller that exceeds its fair share of the memory waits before it tries again.
 	flowPause = 200 * time.Millisecond
 )
 
-// CheckShare returns nil if one flow of queue.fairness may hold a total of bytes, given the free memory in b's ancestors.
-// Otherwise it returns a Room to wait on. It reserves nothing.
+// CheckShare returns nil if the waiting calls of one caller, as queue.fairness groups them, may hold a total of bytes, given
+// the free memory in b's ancestors. Otherwise it returns the refused request, on which the caller can wait. It reserves
+// nothing.
 func (b *Budget) CheckShare(bytes int) *Room {
 	if b == nil || bytes <= smallFlow {
 		return nil
@@ -37,15 +39,16 @@ func (b *Budget) CheckShare(bytes int) *Room {
 	return nil
 }
 
-// hasFree reports whether n bytes are free below the limit. It excludes the reserve for small requests, which a large call
-// of another flow could not use.
+// hasFree reports whether n bytes are free below the limit. It excludes the reserve for small requests, which another
+// caller's large call could not use.
 func (b *Budget) hasFree(n int64) bool { return b.Limit() == 0 || b.Limit()-b.Used() >= n }
 
-// OfFlow reports whether CheckShare refused the request, because its flow exceeds a fair share of the memory.
+// OfFlow reports whether the request for memory was refused because its caller, as queue.fairness groups callers, exceeds a
+// fair share.
 func (r *Room) OfFlow() bool { return r.ofFlow }
 
-// awaitShare sleeps for flowPause, or until ctx ends. A flow above its share polls in this way, because in a budget's queue
-// it would block smaller flows.
+// awaitShare sleeps for flowPause, or until ctx ends. A caller above its fair share of the memory polls in this way, because
+// in a budget's queue it would block callers that use less.
 func awaitShare(ctx context.Context) error {
 	select {
 	case <-ctx.Done():

@@ -17,8 +17,8 @@ const floorsPart = 4
 // Realms divides the memory of a router among realms. It is safe for concurrent use.
 type Realms struct {
 	router  *Budget
-	calls   *Budget // the parent of each Realm.Calls
-	lasting *Budget // the parent of each Realm.Lasting
+	calls   *Budget // the budget for the calls of all realms
+	lasting *Budget // the budget for the registrations, subscriptions and testaments of all realms
 
 	mu     sync.Mutex
 	byName map[string]*Realm
@@ -48,8 +48,8 @@ func (r *Realms) Get(name string) *Realm {
 	return r.get(name)
 }
 
-// ForceLasting calls Lasting.Force on the named realm under the lock, so that a concurrent Forget cannot drop the realm in
-// between.
+// ForceLasting charges bytes to the named realm's budget for registrations, subscriptions and testaments, even beyond its
+// limit. It holds the lock, so that a concurrent Forget cannot drop the realm in between.
 func (r *Realms) ForceLasting(name string, bytes int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -2,7 +2,7 @@ package budget
 
 import "errors"
 
-// ErrFull is the error for a client's request when a Share is used up.
+// ErrFull is the error for a client's request when the memory for registrations, subscriptions and testaments is used up.
 var ErrFull = errors.New("the router's memory for clients (limits.memory) is used up: unregister or unsubscribe, or try again later")
 
 // errCapped is the error for a realm that has reached its own memory limit. It wraps ErrFull.
@@ -15,10 +15,11 @@ func (errCapped) Error() string {
 func (errCapped) Unwrap() error { return ErrFull }
 
 const (
-	// maxShareDivisor limits a Share to half of the router's budget, and to half of its realm's cap. The rest is for calls
-	// and messages.
+	// maxShareDivisor limits registrations, subscriptions and testaments to half of the router's memory budget, and to half
+	// of their realm's memory limit. The rest is for calls and messages.
 	maxShareDivisor = 2
-	// minShareDivisor guarantees a Share an eighth of its budget or of its realm's cap.
+	// minShareDivisor guarantees registrations, subscriptions and testaments an eighth of the memory budget, or of their
+	// realm's memory limit.
 	minShareDivisor = 8
 )
 
@@ -27,11 +28,12 @@ const (
 // registration that they wait for. It is safe for concurrent use. A nil *Share has no limit.
 type Share struct {
 	router *Budget // the router's root budget
-	all    *Budget // the total of the shares of all realms
-	bytes  *Budget // this share's usage; either all or a child of all
+	all    *Budget // the memory for the long-lived data of all realms
+	bytes  *Budget // this Share's usage; the same budget as the field all, or a child of it
 }
 
-// NewShare returns a Share of a budget that is not divided among realms. The budget may be nil.
+// NewShare returns the part of a budget that registrations, subscriptions and testaments may use, without dividing it among
+// realms. The budget may be nil.
 func NewShare(of *Budget) *Share {
 	bytes := New(0, of)
 	bytes.floor.Store(of.Limit() / minShareDivisor)

@@ -26,8 +26,8 @@ func NewURIs(maxItems int, share *Share, kind, limit string) *URIs {
 	return &URIs{bytes: New(int64(maxItems)*bytesPerURI, nil), share: share, kind: kind, limit: limit}
 }
 
-// WithItemSize charges the share an additional bytes for each URI, to cover its registration or subscription. It returns u,
-// which must be unused.
+// WithItemSize makes each URI cost the given number of additional bytes of the shared memory budget, to cover its
+// registration or subscription. It returns u, which must be unused.
 func (u *URIs) WithItemSize(bytes int) *URIs {
 	u.itemSize = bytes
 	return u

@@ -50,7 +50,7 @@ type Caller interface {
 	InheritedSince() time.Time
 	// TimeoutLeft returns the milliseconds that are left of Call.Timeout, or 0 if they are not known.
 	TimeoutLeft() uint32
-	// Addressee returns the session of the only callee that may get the call, or 0 if the call names none.
+	// Addressee returns the session of the only callee that may get the call, or 0 if the caller has not named a callee.
 	Addressee() wamp.ID
 	// AddresseeWithdrawn is called before the call is refused because the callee that it names is drained, is leaving or has
 	// left.

@@ -30,7 +30,7 @@ type Deferred struct {
 	// Shared replaces Message.Payload if it is not nil.
 	Shared *SharedPayload
 	// OldestInvocation is set for the first INVOCATION of a call. It returns an id below which no invocation of the session
-	// is open. It is called only after a refusal.
+	// is open. It is called only if the session has refused to send the message.
 	OldestInvocation func() wamp.ID
 	// Done is called with the result of sending the message, before any later message is sent.
 	//

@@ -30,7 +30,7 @@ const (
 	// JobRefused means that the job has requested the lease of a procedure that has no lease, or that its session has not
 	// registered.
 	JobRefused
-	// JobReleased means that the holder has released the lease.
+	// JobReleased means that the job has released the lease that it held.
 	JobReleased
 	// JobFailed means that the job has raised an error since its last lease call, as reported by the keyword argument
 	// "failed".

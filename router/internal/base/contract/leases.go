@@ -30,8 +30,8 @@ func JobOf(p wamp.Payload) Job {
 	return Job{uri: strings.Clone(uri), id: id}
 }
 
-// RunningJobs is the set of a session's jobs whose last lease request succeeded. It only distinguishes a renewal from a
-// first request; the election decides on both. It is safe for concurrent use.
+// RunningJobs is the set of a session's background jobs whose last lease request succeeded. It only distinguishes a renewal
+// from a first request, and does not decide who gets the lease. It is safe for concurrent use.
 type RunningJobs struct {
 	mu   sync.Mutex
 	jobs map[Job]struct{}

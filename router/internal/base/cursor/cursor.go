@@ -33,8 +33,8 @@ const (
 
 const (
 	maxOrigins = 256
-	// Position.String keeps the keptOrigins most recently active origins, and omits any other that has published nothing for
-	// quietFor. Otherwise the text would grow with each restart of a router.
+	// An encoded position keeps the entries of the keptOrigins routers that published most recently, and omits any other
+	// router that has published nothing for quietFor. Otherwise the text would grow with each restart of a router.
 	keptOrigins = 8
 	quietFor    = 10 * time.Minute
 )
@@ -42,15 +42,17 @@ const (
 // Position is the immutable set of events that a subscriber has read, stored as the latest timestamp from each origin
 // (publishing router). Stamps and times are microseconds since 1970. Positions that are == have the same String.
 type Position struct {
-	// Issuer is the origin id of the router whose clock supplied Time, or 0 if the position is an estimate.
+	// Issuer identifies the router whose clock supplied Time. It is 0 if the position is an estimate.
 	Issuer uint32
-	// Time is the cursor for events without an origin (origin 0), which are ordered by their time of arrival.
+	// Time is the timestamp up to which the position includes events whose publishing router is unknown (origin 0). Those
+	// events are ordered by their time of arrival.
 	Time uint64
-	// Floor is the timestamp up to which the position includes the events of origins that have no cursor.
+	// Floor is the timestamp up to which the position includes the events of publishing routers that have no entry of their
+	// own.
 	Floor uint64
 
-	// latest is the head of the list of cursors, which has one entry for each origin and is sorted by descending stamp.
-	// Cursors at or below Floor are ignored.
+	// latest is the head of a list with the timestamp of the last included event of each publishing router, the newest
+	// first. Entries at or below Floor are ignored.
 	latest *node
 }
 
@@ -70,7 +72,8 @@ func prepend(cursors []cursor, tail *node) *node {
 	return tail
 }
 
-// cursors yields the cursors above p.Floor, the latest first.
+// cursors yields the timestamp of the last included event of each publishing router, the newest first. It skips timestamps
+// at or below p.Floor.
 func (p Position) cursors(yield func(*node) bool) {
 	for m := p.latest; m != nil && m.stamp > p.Floor; m = m.next {
 		if !yield(m) {
@@ -118,14 +121,15 @@ func (p Position) With(origin uint32, stamp uint64) Position {
 	}
 	at, _ := slices.BinarySearchFunc(head, stamp, func(m cursor, stamp uint64) int { return cmp.Compare(stamp, m.stamp) })
 	head = slices.Insert(head, at, cursor{origin, stamp})
-	if len(head) > maxOrigins { // only a new origin lengthens the list, and then head is the whole list
+	if len(head) > maxOrigins { // only a new publishing router lengthens the list, and then head is the whole list
 		p.Floor = head[maxOrigins].stamp
 	}
 	p.latest = prepend(head, tail)
 	return p
 }
 
-// missingFrom yields the cursors of p that q does not include. It walks both lists in step, up to their shared tail.
+// missingFrom yields p's entry for each publishing router of which p includes later events than q does. It walks both lists
+// in step, up to their shared tail.
 func (p Position) missingFrom(q Position) iter.Seq[cursor] {
 	return func(yield func(cursor) bool) {
 		other := q.latest
@@ -154,7 +158,7 @@ func (p Position) Union(q Position) Position {
 	return p
 }
 
-// Beyond returns the cursors of p that q does not include.
+// Beyond returns p's entries for the publishing routers of which p includes later events than q does.
 func (p Position) Beyond(q Position) Position {
 	return Position{latest: prepend(slices.Collect(p.missingFrom(q)), nil)}
 }
@@ -164,7 +168,7 @@ func (p Position) Includes(q Position) bool {
 	return q.Time <= p.Time && q.Floor <= p.Floor && q.Beyond(p).latest == nil
 }
 
-// String encodes the position for a client. It omits origins that have published nothing for a long time.
+// String encodes the position for a client. It omits routers that have published nothing for a long time.
 func (p Position) String() string {
 	kept := 0
 	for m := range p.cursors {
@@ -177,7 +181,8 @@ func (p Position) String() string {
 	return p.Exact()
 }
 
-// HasQuiet reports whether p has a cursor so old that String may have omitted it and raised Floor instead.
+// HasQuiet reports whether p's last event from some router is so old that String may have omitted that router, and raised
+// p.Floor to cover its events instead.
 func (p Position) HasQuiet(now time.Time) bool {
 	quiet := now.Add(-quietFor).UnixMicro()
 	for m := range p.cursors {
@@ -190,7 +195,7 @@ func (p Position) HasQuiet(now time.Time) bool {
 
 const version = 1
 
-// Exact encodes the position like String, but omits no origin.
+// Exact encodes the position as text. Unlike String, it keeps the routers that have published nothing for a long time.
 func (p Position) Exact() string {
 	b := binary.BigEndian.AppendUint32(append(make([]byte, 0, 128), version), p.Issuer)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, p.Time), p.Floor)

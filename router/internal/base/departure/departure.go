@@ -17,10 +17,11 @@ import (
 )
 
 const (
-	// blockingAge is the age of an open invocation at which the session's other registrations are resumed, since the
-	// invocation may be waiting for one of them.
+	// blockingAge applies while a closing session's registrations are paused. Once an invocation has been open this long,
+	// the other registrations are resumed, since the invocation may be waiting for one of them.
 	blockingAge = 500 * time.Millisecond
-	// maxOwnPause is the age of an open invocation at which its own registration is resumed too.
+	// maxOwnPause is how long an invocation of a closing session may be open before its own paused registration gets new
+	// calls again.
 	maxOwnPause = 3 * blockingAge
 	// maxAttempt limits how long one attempt to make the session idle waits for the session's own calls. The first attempts
 	// are shorter.
@@ -59,16 +60,18 @@ type Departure struct {
 	session        Session
 	deadline       time.Time
 	finalAttemptAt time.Time
-	// retriesEnd is when ordinary attempts end at the latest, so that waiting calls are served before the final attempt
-	// begins.
+	// retriesEnd is when the ordinary attempts to make the session idle end at the latest, so that waiting calls are served
+	// before the final attempt begins.
 	retriesEnd time.Time
 	repeats    bool
 
 	registrations map[wamp.ID]*registration
 
-	failed         int       // the number of failed attempts
-	attempt, until time.Time // the start and deadline of the current attempt; attempt is zero if there is none
-	next           time.Time // the earliest start of the next attempt
+	failed int // the number of failed attempts to make the session idle
+	// attempt and until are the start and the deadline of the current attempt to make the session idle. attempt is zero if
+	// there is none.
+	attempt, until time.Time
+	next           time.Time // the earliest start of the next attempt to make the session idle
 	review         time.Time // when serve next reconsiders which registrations are paused
 }
 
@@ -122,9 +125,9 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 	return anyLong
 }
 
-// serve abandons the current attempt, and lets the session work again. A registration whose invocations may end soon stays
-// paused, so that they are its last. The pauses are reconsidered only once per blockingAge: otherwise each registration
-// would get new calls while the others finish.
+// serve abandons the current attempt to make the session idle, and lets the session work again. A registration whose
+// invocations may end soon stays paused, so that they are its last. The pauses are reconsidered only once per blockingAge:
+// otherwise each registration would get new calls while the others finish.
 func (d *Departure) serve(now time.Time) {
 	d.attempt = time.Time{}
 	d.session.Hold(false)
@@ -159,9 +162,9 @@ func (d *Departure) try(now time.Time, invocations int) {
 	d.session.Hold(invocations == 0 && (d.repeats || d.failed > 0) || d.failed%3 == 2)
 }
 
-// finish pauses the registrations for the final attempt before the deadline. An open invocation may be waiting for an
-// outgoing call whose callee calls back. While that is possible, idle registrations with short calls keep serving, until
-// just before the deadline.
+// finish pauses the registrations for the last attempt to make the session idle before the deadline. An open invocation may
+// be waiting for an outgoing call whose callee calls back. While that is possible, idle registrations with short calls keep
+// serving, until just before the deadline.
 func (d *Departure) finish(now time.Time, calls int) {
 	mayAwaitCallback := false
 	if calls > 0 && d.deadline.Sub(now) > blockingAge {

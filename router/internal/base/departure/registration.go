@@ -17,12 +17,14 @@ type registration struct {
 	late bool
 	// short is true if the last two finished calls took less than blockingAge.
 	short   bool
-	streams int // a copy of Workload.Streams
+	streams int // how many open invocations have had a progressive result
 
 	// since is the start of the observation. Only invocations that began later predict the duration of new calls.
-	since       time.Time
-	endedBefore uint32        // the value of Workload.Ended once the invocations from before since have ended
-	longest     time.Duration // the longest finished invocation that began after since
+	since time.Time
+	// endedBefore is the count of ended invocations that is reached once those open at the start of the observation have
+	// ended.
+	endedBefore uint32
+	longest     time.Duration // the duration of the longest invocation that began and ended during the observation
 }
 
 // begin restarts the observation, so that only invocations that begin after now are measured.

@@ -37,7 +37,7 @@ type Conn struct {
 	input    sync.Cond
 	deadline *time.Timer
 	solo     *solo // non-nil while Go's poller, and not the loop, waits for input
-	streak   uint8 // consecutive steps that left input; see floodSteps
+	streak   uint8 // consecutive calls of Reader.Step that left input unread; see floodSteps
 	readable bool  // epoll has reported input since the socket was last found empty
 	urgent   bool  // the peer has sent TCP urgent data, at which a read stops early
 	expired  bool  // the read deadline has passed
@@ -47,15 +47,15 @@ type Conn struct {
 	out output
 }
 
-// Start makes the loop call r.Step for further input. next says when the first step is due. The caller must not use r's Via
-// afterwards.
+// Start makes the event loop call r.Step for further input. next says when the first call is due. The caller must not use
+// r.Via(), which batches the reader's writes, afterwards.
 func (c *Conn) Start(r Reader, next Next) {
 	c.reader = r
 	r.Via().Flush()
 	c.park(next)
 }
 
-// park schedules the reader's next step if it is due, and otherwise marks the connection as waiting for input.
+// park queues the next call of Reader.Step if it is due, and otherwise marks the connection as waiting for input.
 func (c *Conn) park(next Next) {
 	if next == Never {
 		return
@@ -72,7 +72,7 @@ func (c *Conn) park(next Next) {
 // ready reports whether Read may return something other than ErrWouldBlock. Called with mu held.
 func (c *Conn) ready() bool { return c.readable || c.expired || c.closed }
 
-// schedule queues the next step of the connection's reader. Called with mu held.
+// schedule queues the connection for its next call of Reader.Step. Called with mu held.
 func (c *Conn) schedule(next Next) {
 	if c.closed { // use a new goroutine, since the loop may have ended
 		go func() { c.Start(c.reader, c.reader.Step()) }()

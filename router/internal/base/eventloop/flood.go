@@ -5,21 +5,24 @@ import (
 	"sync"
 )
 
-// floodSteps is the number of consecutive steps that leave unread input, after which a connection is treated as flooding.
+// floodSteps is the number of consecutive calls of Reader.Step that leave input unread, after which a connection is treated
+// as flooding and is read outside the event loop.
 const floodSteps = 8
 
-// floods runs the steps of flooding connections, round-robin, in goroutines outside the event loop. The loop then sleeps
-// between the messages of other clients, and the kernel schedules a thread that has slept sooner than a busy one.
+// floods reads the connections that keep sending more than the router handles, round-robin, in goroutines outside the event
+// loop. The loop then sleeps between the messages of other clients, and the kernel schedules a thread that has slept sooner
+// than a busy one.
 type floods struct {
 	mu      sync.Mutex // locked after Conn.mu
 	waiting queue
 	running int // number of goroutines; at least 1 while a connection is queued
-	// limit is the maximum of running: half of GOMAXPROCS, which follows the container's CPU limit.
+	// limit is the most goroutines that read flooding connections: half of GOMAXPROCS, which follows the container's CPU
+	// limit.
 	limit int
 }
 
-// floods updates the count of consecutive steps that left input. It reports whether the connection is flooding, so that its
-// next step must run outside the event loop. Called with mu held.
+// floods updates the count of consecutive calls of Reader.Step that left input unread. It reports whether the connection is
+// flooding, and so must be read outside the event loop next. Called with mu held.
 func (c *Conn) floods(next Next) bool {
 	if next != Later {
 		c.streak = 0
@@ -29,8 +32,8 @@ func (c *Conn) floods(next Next) bool {
 	return c.streak == floodSteps && runtime.GOMAXPROCS(0) > 1
 }
 
-// add queues a step of c. It starts no additional goroutine for a single queued connection, because the caller is usually a
-// goroutine of f that is about to dequeue it.
+// add queues the flooding connection c to be read. It starts no additional goroutine for a single queued connection, because
+// the caller is usually a goroutine of f that is about to dequeue it.
 func (f *floods) add(c *Conn) {
 	limit := max(1, runtime.GOMAXPROCS(0)/2)
 	f.mu.Lock()

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// Reader handles the input of one connection. Its steps do not overlap.
+// Reader handles the input of one connection. Its method Step is never called concurrently.
 type Reader interface {
 	// Via returns the backlog.Via that batches the writes of Step.
 	Via() *backlog.Via
@@ -23,13 +23,13 @@ type Next uint8
 const (
 	// Never means that Step is not called again.
 	Never Next = iota
-	// OnInput requests a step as soon as Conn.Read would not return ErrWouldBlock.
+	// OnInput requests a call of Reader.Step as soon as Conn.Read would not return ErrWouldBlock.
 	OnInput
-	// Later requests a step after other connections have had theirs, because the reader has input left.
+	// Later requests a call of Reader.Step after other connections have been served, because the reader has input left.
 	Later
 )
 
-// stallCheck is how often a loop that has work is checked for a blocked step.
+// stallCheck is how often a busy event loop is checked for a blocked call of Reader.Step.
 const stallCheck = 10 * time.Millisecond
 
 // Loop reads many connections with one epoll instance. Its methods may be called from any goroutine.
@@ -37,8 +37,8 @@ type Loop struct {
 	poller   *poller
 	watchdog *time.Timer
 	stalls   *atomic.Uint64
-	// calm counts the consecutive passes with at most one step, and solos the connections that wait in Go's poller. See
-	// solo.go.
+	// quietPasses counts the consecutive passes of the event loop that served at most one connection. detachedConns counts
+	// the connections that wait for input in Go's poller instead of the loop. See solo.go.
 	calm, solos atomic.Int32
 	floods      floods
 
@@ -50,7 +50,7 @@ type Loop struct {
 	runners  int
 	polling  bool   // a goroutine is using the poller
 	asleep   bool   // that goroutine waits for events, and must be woken for other work
-	progress uint64 // counts steps, flushes and polls
+	progress uint64 // counts calls of Reader.Step, flushes and polls, so that a stall can be detected
 	checked  uint64 // progress at the last check of the watchdog
 	watched  bool   // the watchdog timer is running
 	closing  bool
@@ -122,7 +122,7 @@ func (l *Loop) Close() {
 	l.wake()
 }
 
-// enqueue schedules a step of an open connection.
+// enqueue queues an open connection for a call of Reader.Step.
 func (l *Loop) enqueue(c *Conn, next Next) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -24,7 +24,7 @@ type runner struct {
 	*Loop
 	flushing []backlog.Flusher
 	checked  backlog.Moment
-	work     *atomic.Uint64 // see Observe; nil outside of tests
+	work     *atomic.Uint64 // odd while the goroutine must not block (see Observe); nil outside of tests
 }
 
 func (r *runner) run() {
@@ -68,8 +68,8 @@ func (r *runner) finished() bool {
 	return r.ended
 }
 
-// step runs one step, and reports whether the goroutine still runs the loop. Called with mu held.
-// It returns with mu held when it reports true.
+// step calls Reader.Step for c once, and reports whether the goroutine still runs the event loop. Called with mu held. It
+// returns with mu held when it reports true.
 func (r *runner) step(c *Conn, now backlog.Moment) bool {
 	yield := time.Duration(now-r.checked) > yieldEvery && r.checkPass(now)
 	r.mu.Unlock()
@@ -118,7 +118,8 @@ func (r *runner) HandOver() {
 	r.addRunner()
 }
 
-// flush writes the output that the steps of this pass have queued. Called with mu held, which it releases meanwhile.
+// flush writes the output that the readers have queued in this pass of the event loop. Called with mu held, which it
+// releases meanwhile.
 func (r *runner) flush() {
 	r.flushing, r.flushes = r.flushes, r.flushing
 	r.mu.Unlock()

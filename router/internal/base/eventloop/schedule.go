@@ -6,20 +6,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// schedule decides which connection runs its step next. Passes alternate between fresh connections, which have new input,
-// and busy connections, whose last step left input. A pass over busy connections lasts as long as the preceding pass, and
-// has at least one step. So a client with an occasional call waits for only one step of the flooding clients, however many
-// there are. A busy callee is not starved by its callers either.
+// schedule decides which connection gets the next step, a call of Reader.Step. The event loop's passes alternate between
+// fresh connections, which have new input, and busy connections, whose last step left input. A pass over busy connections
+// lasts as long as the preceding pass, and has at least one step. So a client with an occasional call waits for only one
+// step of the flooding clients, however many there are. A busy callee is not starved by its callers either.
 type schedule struct {
 	fresh, busy queue
 	// leaving queues the connections that their peers have closed. Ending a session costs much more than a message, and
 	// thousands can end at once. So only a few of these connections join each pass, and new input overtakes the rest.
 	leaving queue
 
-	pass  *queue // the current pass's queue, fresh or busy; nil between passes
-	steps int    // steps left in the current pass
+	pass  *queue // the queue that the event loop's current pass serves; nil between passes
+	steps int    // calls of Reader.Step left in the event loop's current pass
 	began backlog.Moment
-	share time.Duration // the time allowed for the next pass over busy; 0 after such a pass
+	// share is the time allowed for the next pass over the connections with leftover input. It is 0 after such a pass.
+	share time.Duration
 
 	gatherUntil backlog.Moment // output may be held back until then; see mayGather
 }
@@ -27,11 +28,11 @@ type schedule struct {
 // gatherFor is how long output may be held back, so that a burst of input shares one write.
 const gatherFor = 150 * time.Microsecond
 
-// leavingPerPass is how many closed connections get a step in one pass of the loop.
+// leavingPerPass is how many connections that their peers have closed are served in one pass of the event loop.
 const leavingPerPass = 2
 
-// stepped updates gatherUntil after a step that began at now and returned next. first is true if no output was waiting
-// before the step.
+// stepped updates how long output may be held back to share a write, after a call of Reader.Step that began at now and
+// returned next. first is true if no output was waiting before that call.
 func (s *schedule) stepped(next Next, first bool, now backlog.Moment) {
 	switch {
 	case next != Later:
@@ -41,8 +42,8 @@ func (s *schedule) stepped(next Next, first bool, now backlog.Moment) {
 	}
 }
 
-// mayGather reports whether output may be held back for another pass. It may if all steps since the last write had input
-// left, and so will produce more output. A write costs as much as dozens of small messages.
+// mayGather reports whether output may be held back for another pass of the event loop. It may if all readers that ran since
+// the last write had input left, and so will produce more output. A write costs as much as dozens of small messages.
 func (s *schedule) mayGather(now backlog.Moment) bool { return s.busy.n > 0 && now < s.gatherUntil }
 
 func (s *schedule) push(c *Conn, next Next) {

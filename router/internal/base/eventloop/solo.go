@@ -10,14 +10,14 @@ import (
 // because each such message needs its own write however busy the loop is.
 
 const (
-	// calmPasses is the number of consecutive passes with at most one step, after which connections may leave the loop and
-	// wait in Go's poller.
+	// calmPasses is the number of consecutive passes of the event loop that serve at most one connection, after which
+	// connections may leave the loop and wait in Go's poller.
 	calmPasses = 64
 	// maxSolo is how many connections may wait in Go's poller instead of the loop. The others stay, so that the loop notices
 	// when the load grows.
 	maxSolo = 4
-	// maxLarge replaces maxSolo for connections with large messages. Each connection outside the loop needs a second
-	// descriptor.
+	// maxLarge is how many connections may wait in Go's poller before even a connection with large messages must stay in the
+	// event loop. Each connection outside the loop needs a second descriptor.
 	maxLarge = 64
 )
 
@@ -29,7 +29,8 @@ type solo struct {
 	large bool
 }
 
-// countPass increments l.calm if the next pass has at most one step, and otherwise resets it. Called with mu held.
+// countPass updates the count of consecutive passes of the event loop that serve at most one connection. Called with mu
+// held.
 func (l *Loop) countPass() {
 	if l.fresh.n > 1 || l.busy.n > 0 {
 		l.calm.Store(0)

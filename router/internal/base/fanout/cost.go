@@ -12,11 +12,12 @@ const (
 	// maxInlineSubscribers and maxInlineDeliveries bound the work of a link's reader for one event.
 	maxInlineSubscribers = 256
 	maxInlineDeliveries  = 1024
-	// inlineWindow is the cost of a realm's unconfirmed events above which further events are queued, and not delivered by
-	// the link's reader. It equals 128 KiB, or about 2 ms.
+	// inlineWindow limits the events that the reader of a link between routers delivers itself. Once the estimated work for
+	// a realm's unconfirmed events exceeds it, further events are queued for another goroutine. It equals 128 KiB, or about
+	// 2 ms.
 	inlineWindow = 16 << 10
-	// window limits the cost of a realm's unconfirmed events on one link. It equals 2 MiB, or some tens of milliseconds. The
-	// last event may exceed it.
+	// window limits the estimated work for the events that a realm has sent to another router, and whose delivery is not
+	// confirmed yet. It equals 2 MiB, or some tens of milliseconds. The last event may exceed it.
 	window = 256 << 10
 )
 
@@ -42,7 +43,8 @@ func (c Cost) heavy() bool {
 // Header holds the flow-control fields in an event's frame between routers. A router without flow control sends the zero
 // Header: the link's reader then delivers the event, and does not confirm it.
 type Header struct {
-	// Position is the total cost, in units, of the realm's events on the link, up to and including this event.
+	// Position is the running total of the estimated work for the realm's events on the link, up to and including this
+	// event. Its unit is one delivery of a small event.
 	Position uint64
 	// Queued is true if the link's reader must queue the event for another goroutine to deliver.
 	Queued bool

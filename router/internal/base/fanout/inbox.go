@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	// batch is the cost, in units, of the queued events that are delivered before a confirmation is sent and the subscribers
-	// are flushed. It is half a window, so that the sender can refill the other half meanwhile.
+	// batch is how much work, counted in deliveries of small events, is done before the sending router gets a confirmation
+	// and the subscribers are flushed. It is half of the flow-control window, so that the sender can refill the other half
+	// meanwhile.
 	batch = window / 2
-	// yieldAfter is the cost, in units, of the events that are delivered between two calls of runtime.Gosched.
+	// yieldAfter is how much work, counted in deliveries of small events, is done between two calls of runtime.Gosched.
 	yieldAfter = 4 << 10
 	// eventOverhead is the approximate memory of a queued event besides its frame, in bytes.
 	eventOverhead = 400
@@ -38,15 +39,15 @@ type Source struct{ Router, Realm string }
 
 // Event is an event from another router that waits in the Inbox for delivery.
 type Event struct {
-	Position uint64 // the event's Header.Position
+	Position uint64 // the flow-control offset to confirm after the delivery; see Header.Position
 	Bytes    int
-	// Deliver delivers the event to its subscribers. via is flushed later.
+	// Deliver delivers the event to its subscribers. via collects the writes, and is flushed later.
 	Deliver func(via *backlog.Via)
 	// Link is the link on which the event arrived.
 	Link Confirmer
 }
 
-// Confirmer sends confirmations to the Outbox at the other end of a link.
+// Confirmer tells the router at the other end of a link how far its events have been delivered.
 type Confirmer interface {
 	ConfirmEvents(realm string, position uint64)
 }

@@ -17,23 +17,26 @@ const windowWait = 10 * time.Second
 // Outbox limits the unconfirmed events that each realm sends over one link, with a flow-control window for each realm. The
 // zero value is ready to use. It is safe for concurrent use.
 type Outbox struct {
-	realms sync.Map // maps realm names to *flow
+	realms sync.Map // maps realm names to their flow-control windows (*realmWindow)
 	closed atomic.Bool
 }
 
-// flow is the flow-control window of one realm on one link. Its counters are values of Header.Position.
+// realmWindow is the flow-control window of one realm on one link to another router. Its counters are running totals of the
+// events' estimated work (Header.Position).
 type flow struct {
 	outbox *Outbox
 
 	mu        sync.Mutex
 	sent      uint64
 	confirmed uint64 // never above sent
-	// asked is the position of the last event that the receiver will confirm. It is less than inlineWindow/4 behind sent.
+	// asked is the flow-control offset of the last event that the receiving router must confirm. It is less than
+	// inlineWindow/4 behind sent.
 	asked uint64
-	// lastQueued is the position of the last event sent with Header.Queued. While it is above confirmed, all further events
-	// are queued too.
+	// lastQueued is the flow-control offset of the last event that the receiving router was told to queue. Until that event
+	// is confirmed, all further events are queued too.
 	lastQueued uint64
-	// lastHeavy is the position of the last event that was queued because of load, and not merely to keep the order.
+	// lastHeavy is the flow-control offset of the last event that the receiving router was told to queue because of load,
+	// and not merely to keep the order.
 	lastHeavy uint64
 
 	waiting  []*sender // in the order of their arrival
@@ -56,9 +59,9 @@ func (o *Outbox) flow(realm string) *flow {
 	return found.(*flow)
 }
 
-// Send calls write with the header of an event. write must append the frame to the link without blocking. Before
-// that, Send waits for room in the realm's window, unless from is nil: the router's own events are few, and
-// may come from a goroutine that must not wait. via belongs to the calling goroutine, and may be nil.
+// Send calls write with the flow-control header of an event. write must append the frame to the link without blocking.
+// Before that, Send waits for room in the realm's flow-control window, unless from is nil: the router's own events are few,
+// and may come from a goroutine that must not wait. via holds the calling goroutine's postponed writes, and may be nil.
 func (o *Outbox) Send(from *Publisher, via *backlog.Via, realm string, cost Cost, write func(Header)) {
 	f := o.flow(realm)
 	f.mu.Lock()
@@ -183,7 +186,7 @@ func (o *Outbox) AwaitQueued(ctx context.Context, realm string) {
 	f.await(ctx, position)
 }
 
-// await waits until a position is confirmed, the link is closed or ctx ends.
+// await waits until the other router has confirmed the events up to position, the link is closed or ctx ends.
 func (f *flow) await(ctx context.Context, position uint64) {
 	for advanced := f.pending(position); advanced != nil; advanced = f.pending(position) {
 		select {

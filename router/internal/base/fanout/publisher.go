@@ -27,7 +27,8 @@ const (
 // is safe for concurrent use.
 type Allowance struct{ used atomic.Int32 }
 
-// Renew resets the allowance. It is called when the subscriber's send buffer has room again.
+// Renew resets the count of bytes that publishers have sent to a slow subscriber without waiting. It is called when the
+// subscriber's send buffer has room again.
 func (a *Allowance) Renew() {
 	if a.used.Load() != 0 {
 		a.used.Store(0)
@@ -62,9 +63,10 @@ type Publisher struct {
 	// nextWait is the earliest time at which the publisher may again wait for a slow subscriber at the expense of other
 	// subscribers.
 	nextWait time.Time
-	// lastSlow is when WaitForSlow last returned.
+	// lastSlow is when the publisher last finished an event that had a slow subscriber.
 	lastSlow time.Time
-	// occasional is the publication id of the last event that came more than SubscriberWait after lastSlow.
+	// occasional is the publication id of the last event that came more than SubscriberWait after the previous event with a
+	// slow subscriber. Such a rare event may skip the wait for slow subscribers.
 	occasional uint64
 }
 
@@ -85,7 +87,7 @@ func (p *Publisher) noteQueued(f *flow, position uint64) {
 }
 
 // AwaitDelivery waits until other routers have confirmed the publisher's queued events, so that no later frame can overtake
-// them. It waits for at most orderWait. via belongs to the calling goroutine, and may be nil.
+// them. It waits for at most orderWait. via holds the calling goroutine's postponed writes, and may be nil.
 func (p *Publisher) AwaitDelivery(via *backlog.Via) {
 	queued := slices.DeleteFunc(p.queued, func(e queuedEvent) bool { return e.flow.pending(e.position) == nil })
 	p.queued = nil

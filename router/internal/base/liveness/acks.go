@@ -21,16 +21,16 @@ const (
 
 // acks decides from samples of a TCP connection whether the peer's host is unreachable.
 type acks struct {
-	answered socket.TCPState // the last sample that showed an answer
+	answered socket.TCPState // the last sample of the TCP state that showed an answer from the peer
 	segments uint32          // TCPState.Segments of the previous sample
 	waiting  bool            // true if a segment, probe or ping is unanswered
-	// silence is the time since waiting became true. It starts earlier if retransmission timeouts reveal the age of the
-	// unanswered segment.
+	// silence is how long a TCP segment, probe or ping has been unanswered. It includes time before the first such sample if
+	// retransmission timeouts reveal the segment's age.
 	silence        time.Duration
-	overdue        time.Duration // time since suspect became true
-	suspect        bool          // true once a sample has shown minAttempts unanswered attempts
+	overdue        time.Duration // time since a sample first showed minAttempts unanswered TCP segments or probes
+	suspect        bool          // true once a sample has shown minAttempts unanswered TCP segments or probes
 	sent           uint32        // TCPState.Sent of the previous sample
-	sendsInSilence int           // number of samples during the silence in which Sent grew
+	sendsInSilence int           // number of samples that showed newly sent segments while the peer was silent
 	due            time.Duration // time left until the host is unreachable; 0 if unknown
 	// unreachable stays set until the host answers.
 	unreachable bool

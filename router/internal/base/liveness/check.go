@@ -13,9 +13,10 @@ const (
 	// for maxIdlePingAfter. No caller waits for such a callee, and the renewals of a default lease then replace the pings.
 	idlePingsPerLimit = 8
 	maxIdlePingAfter  = 1250 * time.Millisecond
-	// probeAfter is how long a callee whose open calls could go to another callee may have nothing to acknowledge before it
-	// is probed. The value selects the second check, even if that check comes a little early. So the failure of a host is
-	// noticed within three intervals plus minSilence, and the take-over ends within 1.5 s.
+	// probeAfter is how long a callee's connection may be without unacknowledged data before the router probes the host. It
+	// applies if the callee's open calls could go to another callee. The value selects the second periodic check, even if
+	// that check comes a little early. So the failure of a host is noticed within three intervals plus minSilence, and the
+	// take-over ends within 1.5 s.
 	probeAfter = interval * 3 / 2
 	// limitsEvery is how often Callee.Limits is read again.
 	limitsEvery = 500 * time.Millisecond
@@ -24,9 +25,9 @@ const (
 	// firstProbeAfter is the earliest time at which the kernel sends a keep-alive probe, measured from the check that
 	// noticed the last input.
 	firstProbeAfter = time.Second - interval
-	// A callee that has only Limits.Probed is probed every idleProbeEvery, and sampled every idleSampleEvery. While its
-	// host is unreachable it is probed every lostProbeEvery, so that the kernel ends the connection no sooner than with
-	// the default keep-alive.
+	// These intervals apply to an idle callee that is probed without a limit on its silence (Limits.Probed). It gets a TCP
+	// keep-alive probe every idleProbeEvery, and its TCP state is read every idleSampleEvery. While its host is unreachable
+	// it is probed every lostProbeEvery, so that the kernel ends the connection no sooner than with the default keep-alive.
 	idleProbeEvery  = time.Second
 	idleSampleEvery = 500 * time.Millisecond
 	lostProbeEvery  = 2 * time.Second
@@ -40,7 +41,7 @@ type check struct {
 	limitsAge  time.Duration
 	ackTracker acks
 	received   uint32        // TCPState.Received of the previous sample
-	idle       time.Duration // time since a replaceable callee last had data to acknowledge
+	idle       time.Duration // time without data to acknowledge, for a callee whose open calls could go to another callee
 	probes     time.Duration // the current interval of TCP keep-alive; 0 for the default
 	pinged     bool
 	quiet      time.Duration // time since the ping if pinged, and otherwise since the last input
@@ -51,7 +52,7 @@ type check struct {
 	// settled is true if the callee has limits, and the last sample showed no unanswered output, call, ping or probe.
 	settled   bool
 	suspicion suspectState
-	// unreachable is the last argument of Callee.SetUnreachable.
+	// unreachable is true if the callee was last reported as unreachable.
 	unreachable bool
 }
 

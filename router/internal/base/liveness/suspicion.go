@@ -22,11 +22,12 @@ const (
 	Obstructing
 )
 
-// ObstructionLimit is how long an Obstructing callee without Limits.Unresponsive may be silent.
+// ObstructionLimit is how long a callee may leave a ping unanswered while it prevents another session of its instance from
+// registering. It applies only if Limits.Unresponsive is not set.
 const ObstructionLimit = 10 * time.Second
 
-// SetDoubt sets the level of suspicion against a callee that has been pinged. It must be reset to NoDoubt when the callee
-// answers.
+// SetDoubt sets the consequence if a pinged callee stays silent: none, being marked unreachable, or also being disconnected.
+// It must be reset to NoDoubt when the callee answers.
 func (w *Watch) SetDoubt(d Doubt) {
 	if w != nil && Doubt(w.suspicionLevel.Swap(uint32(d))) != d {
 		w.Wake()
@@ -41,7 +42,8 @@ type suspectState struct {
 	silence time.Duration
 }
 
-// updateSuspicion adds elapsed to the silence of a callee under suspicion, or resets the silence if the callee has answered.
+// updateSuspicion measures the silence of a callee that was pinged because its instance has another session. It adds
+// elapsed, or resets the silence if the callee has answered.
 func (c *check) updateSuspicion(answered bool, elapsed time.Duration) {
 	d := &c.suspicion
 	d.level = Doubt(c.suspicionLevel.Load())
@@ -55,8 +57,8 @@ func (c *check) updateSuspicion(answered bool, elapsed time.Duration) {
 
 func (d *suspectState) isUnreachable() bool { return d.level >= Suspect && d.silence >= minSilence }
 
-// exceeded returns the reason for ending the session if an Obstructing callee has been silent for ObstructionLimit, and
-// otherwise "".
+// exceeded returns the reason for ending the session if the callee has been silent for ObstructionLimit while it prevents
+// another session of its instance from registering. Otherwise it returns "".
 func (d *suspectState) exceeded(limits Limits) string {
 	if d.level == Obstructing && limits.Unresponsive == 0 && d.silence >= ObstructionLimit {
 		return fmt.Sprintf("the callee keeps another session of its instance out, and did not answer a ping within %v", ObstructionLimit)

@@ -51,7 +51,8 @@ type Callee interface {
 	SetUnreachable(bool)
 	// Working reports whether the callee has an unanswered call.
 	Working() bool
-	// Replaceable reports whether the callee has an unanswered call that PassOver would send to another callee.
+	// Replaceable reports whether the callee has an unanswered call that may be sent to another callee if this one becomes
+	// unreachable.
 	Replaceable() bool
 	// PassOver sends the callee's unanswered calls to other callees, as far as that is allowed. It is called at every check
 	// while the callee is unreachable.

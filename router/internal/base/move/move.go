@@ -36,15 +36,16 @@ const (
 	// OverlapFeature is the feature of a callee that can move while invocations with duringHandover: Overlap are open.
 	// Clients that were written for 0.7.0 rely on a moved session having none, and may close it before they have answered.
 	OverlapFeature = "x_overlapping_moves"
-	// RepeatFeature is announced by a caller that repeats calls refused with HandedBackKey in its new session, in order and
-	// before new calls.
+	// RepeatFeature is announced by a caller that repeats, in its new session, the queued calls that a stopping router has
+	// refused (see HandedBackKey). It repeats them in order and before new calls.
 	RepeatFeature = "x_ordered_repeats"
-	// HandedBackKey is the entry of ERROR.Details for a call that is refused because its session moves or ends. Its value is
-	// true. Only callers with RepeatFeature get it, and it is valid only if the error also carries the marker of package
-	// refusals.
+	// HandedBackKey is the entry of ERROR.Details for a call that is refused because its session moves to another router or
+	// ends. Its value is true. Only callers that have announced RepeatFeature get it. It is valid only if the error also
+	// carries refusals.Mark, which states that the call was not executed.
 	HandedBackKey = "x_handed_back"
-	// PrefixKey accompanies HandedBackKey if the call matched a pattern registration. Its value is the prefix that all URIs
-	// of that registration share, since the client has to keep the calls of all these URIs in order.
+	// PrefixKey is an entry of ERROR.Details for a call that the client must repeat in its new session, if the call matched
+	// a pattern registration. Its value is the prefix that all URIs of that registration share, since the client has to keep
+	// the calls of all these URIs in order.
 	PrefixKey = "x_prefix"
 	// SucceedsKey is the entry of HELLO.Details.authextra in which a new session names the id of the old session that it
 	// replaces.
@@ -55,7 +56,7 @@ const (
 	NoticeTopic = "wamp.session.on_stop"
 	// PrepareProcedure is called in the old session once the client has opened its new session.
 	PrepareProcedure = "wamp.session.prepare_move"
-	// Procedure completes a move. Calling it is the last request of the old session.
+	// Procedure completes a client's move to another router. Calling it is the last request of the old session.
 	Procedure = "wamp.session.move"
 )
 

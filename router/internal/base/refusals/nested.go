@@ -6,7 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// IsMarked reports whether the arguments of an error have the [Mark].
+// IsMarked reports whether an error has the keyword argument [Mark], by which a router states that the call was not
+// executed.
 func IsMarked(payload wamp.Payload) bool {
 	_, found := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Get(Mark)
 	return found

@@ -4,8 +4,9 @@
 // the handler has done part of its work. So the caller's own router marks its refusals with a keyword argument, which,
 // unlike ERROR.Details, every library shows to the program.
 //
-// Libraries forward the mark too. Therefore each error that enters a router, from a callee or from another router, goes
-// through [PassedOn]. Only the caller's router adds the mark, so routers of other releases cannot cause a false mark.
+// A callee's library forwards that keyword argument, the [Mark], with the error of a nested call. Therefore each error that
+// enters a router, from a callee or from another router, goes through [PassedOn], so that it cannot claim that the outer
+// call was not executed. Only the caller's router adds the mark, so routers of other releases cannot cause a false mark.
 package refusals
 
 import (
@@ -32,7 +33,8 @@ const (
 	causeKey = "cause"
 )
 
-// marked is the dictionary {Mark: true} in MessagePack. It is never modified.
+// marked holds the keyword arguments {Mark: true} in MessagePack, which state that a call was not executed. It is never
+// modified.
 var marked = wamp.MustDict(wamp.MessagePack, map[string]any{Mark: true}).Raw
 
 // HasURI reports whether uri is one of the error URIs with which routers refuse calls.
@@ -40,8 +42,8 @@ func HasURI(uri string) bool {
 	return uri == wamp.ErrNoSuchProcedure || uri == wamp.ErrNoAvailableCallee || uri == wamp.ErrUnavailable
 }
 
-// Payload returns the arguments of the error for a call that no callee has executed. They include the [Mark] if HasURI(uri)
-// is true.
+// Payload returns the arguments of the error for a call that no callee has executed. If uri is one with which routers refuse
+// calls, they include the keyword argument [Mark], which tells the caller that the call has not run.
 func Payload(uri, text string) wamp.Payload {
 	list := msgp.AppendArrayHeader(make([]byte, 0, 1+msgp.StringPrefixSize+len(text)), 1)
 	payload := wamp.Payload{Format: wamp.MessagePack, Args: msgp.AppendString(list, strings.ToValidUTF8(text, "\uFFFD"))}
@@ -51,9 +53,10 @@ func Payload(uri, text string) wamp.Payload {
 	return payload
 }
 
-// PassedOn converts a callee's error to the error that the caller receives. If the callee has forwarded the marked refusal
-// of a nested call, the URI becomes wamp.error.runtime_error, because callers that check only the URI would repeat the call.
-// A timeout only loses the [Mark]. Other errors are returned unchanged.
+// PassedOn converts a callee's error to the error that the caller receives. A callee may forward a router's refusal of a
+// nested call, whose keyword argument [Mark] means "not executed". That is false for the outer call. So the URI becomes
+// wamp.error.runtime_error, because callers that check only the URI would repeat the call. A timeout keeps its URI, and only
+// loses the keyword argument. Other errors are returned unchanged.
 func PassedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {
 	if uri == wamp.ErrTimeout || uri == CrossbarOverloaded {
 		return uri, withoutMark(payload)
@@ -77,7 +80,7 @@ func PassedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {
 	return wamp.ErrRuntime, payload
 }
 
-// Cause returns the URI that an error had before [PassedOn].
+// Cause returns the original URI of an error that [PassedOn] has turned into wamp.error.runtime_error, and otherwise uri.
 func Cause(uri string, kwargs map[string]any) string {
 	cause, _ := kwargs[causeKey].(string)
 	if uri == wamp.ErrRuntime && HasURI(cause) {

@@ -20,10 +20,10 @@ const (
 type Ring[K ~uint64, V any] struct {
 	entries    []ringEntry[K, V] // its length is a power of two
 	stragglers map[K]V
-	newest     K   // an upper bound of the ids in stragglers
+	newest     K   // an upper bound of the ids that were moved from the ring to the map
 	count      int // number of used entries
-	puts       int // calls of Put since the last sweep
-	due        int // the value of puts at which the next sweep is due
+	puts       int // calls of Put since obsolete values were last removed
+	due        int // the value of puts at which obsolete values are removed again
 	// Forget reports whether a value is obsolete. Such values need not be removed, because their entries are reused. Forget
 	// may be nil.
 	Forget func(V) bool

@@ -20,8 +20,8 @@ type attempt struct {
 	auth.Attempt
 	// ticket is the client's session cookie or its answer to a challenge. It is empty until the client has presented either.
 	ticket string
-	// kills is nil unless the client logs in with a session cookie. It marks a position in the sequence of session kills;
-	// later kills have yet to be applied to the client.
+	// kills records the last session kill (such as wamp.session.kill_by_authid) that the log-in has taken into account.
+	// Later kills have yet to be applied to the client. It is nil unless the client logs in with a session cookie.
 	kills *realms.KillMark
 }
 

@@ -63,7 +63,8 @@ func (g *failedLogins) source(peer net.Addr, realm, authID string) (loginSource,
 	return loginSource{network, maphash.Comparable(g.seed, [2]string{realm, authID})}, network.IsValid()
 }
 
-// pause waits for challengePause if at least maxDelayedAnswers refusals for who are being delayed.
+// pause slows down parallel guesses of a password. It waits for challengePause if at least maxDelayedAnswers failed log-ins
+// with the address and authid in who are still waiting for their delayed answers.
 func (g *failedLogins) pause(ctx context.Context, who loginSource) {
 	g.mu.Lock()
 	count := g.bySource[who]

@@ -85,7 +85,7 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	return unseen
 }
 
-// unseenOutcomes are the outcomes that no call of a procedure has had.
+// unseenOutcomes lists the outcomes, such as timeout, with which no call of one procedure has ended yet.
 type unseenOutcomes struct {
 	of       realmSink
 	outcomes []dealer.Outcome

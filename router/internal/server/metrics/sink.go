@@ -30,11 +30,11 @@ type sink struct {
 	// realms holds the served realms, sorted by name. deleted holds the names of deleted realms, which get no series.
 	realms  []*realms.Realm
 	deleted map[string]bool
-	// share is the number of series reserved for each realm. used maps a realm's name to the part of its share that it has
-	// used.
+	// share is the number of Prometheus series that one scrape reserves for each realm. used maps a realm's name to the part
+	// of its share that it has used.
 	share int
 	used  map[string]int
-	// spare is the number of series that are left for realms above their share.
+	// spare is the number of Prometheus series that are left for realms that have used up their reserved series.
 	spare   int
 	omitted int
 }

@@ -54,7 +54,8 @@ func (t trafficTotals) add(entries iter.Seq2[string, *dealer.ServedCounts]) {
 	}
 }
 
-// report emits the series of all entries. out must already have the labels that precede "instances".
+// report emits the call counters and the histogram of each entry of spec.traffic. out must already have the labels that
+// precede "instances".
 func (t trafficTotals) report(out realmSink, figures *dealer.Figures) {
 	for _, instances := range slices.Sorted(maps.Keys(t)) {
 		of := out.with(instances)
@@ -71,13 +72,14 @@ func (t trafficTotals) report(out realmSink, figures *dealer.Figures) {
 type largeService struct {
 	id        string
 	remainder trafficTotals
-	// out has series reserved for the remainder. figures belongs to the service's first procedure, and supplies the
-	// histograms' start time.
+	// out has series reserved for the summed calls of the procedures that get no series of their own. figures holds the call
+	// statistics of the service's first procedure, and supplies the histograms' start time.
 	out     realmSink
 	figures *dealer.Figures
 }
 
-// calledProcedure is a procedure of a large service that has had calls.
+// calledProcedure is a procedure that has had calls, in a service with too many procedures to report each one's spec.traffic
+// series from the start.
 type calledProcedure struct {
 	key     cluster.ProcedureKey
 	figures *dealer.Figures
@@ -89,7 +91,7 @@ type calledProcedure struct {
 // first error as an increase. Large services are emitted by finish, which must be called after the other series of
 // procedures.
 func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (finish func()) {
-	services := map[string]*largeService{} // a value is nil if the service's remainder does not fit in the scrape
+	services := map[string]*largeService{} // a value is nil if not even the service's summed series fit in the scrape
 	var called []calledProcedure
 	for _, p := range declared {
 		d := r.Realms.Node.Declaration(p.key)
@@ -127,9 +129,10 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 	}
 }
 
-// collectCalled emits spec.traffic series for the procedures of large services that fit in the scrape, and adds the calls of
-// the others to their service's remainder. Procedures that had series in the last scrape come first, because moving their
-// calls to the remainder would look like new calls. Procedures in the remainder stay there, or its counters would fall.
+// collectCalled emits spec.traffic series for each procedure in called that fits in the scrape. The calls of the other
+// procedures are added to one sum for each service, its remainder. Procedures that had series in the last scrape come first,
+// because moving their calls to the remainder would look like new calls. Procedures in the remainder stay there, or its
+// counters would fall.
 func (r *Collector) collectCalled(out *sink, called []calledProcedure) {
 	var before map[cluster.ProcedureKey]bool
 	if last := r.ownTraffic.Load(); last != nil {

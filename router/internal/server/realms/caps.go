@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// applyCaps applies realmLimits of the WampCluster, and divides the memory among the realms of the documents.
+// applyCaps applies realmLimits of the WampCluster, and divides the router's memory budget among the realms in docs.
 func (r *Set) applyCaps(docs *config.Documents) {
 	memory := make(map[string]int64, len(docs.Realms))
 	sessions := map[string]int{}

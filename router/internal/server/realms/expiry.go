@@ -14,8 +14,8 @@ const (
 	// expiryLead is how long before a callee's token expires the router begins to close its session. It is capped at a tenth
 	// of the token's remaining lifetime, and random jitter of up to the same length is added.
 	expiryLead = 30 * time.Second
-	// nonCalleeLeadDivisor shortens expiryLead for a session without registrations, which the router begins to close only in
-	// the last tenth of that time.
+	// nonCalleeLeadDivisor applies to a session without registrations whose token expires. The router begins to close such a
+	// session only a tenth as long before the expiry as it would a callee's.
 	nonCalleeLeadDivisor = 10
 	// tokenExpired is the GOODBYE message for a session whose token expires.
 	tokenExpired = "the token has expired: connect again with a new one"

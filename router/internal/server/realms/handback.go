@@ -10,10 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// When a client moves away from a stopping router, its waiting calls are handed back, and it repeats them in its new
-// session, the successor. This file has both routers' parts of that. The calls' ages, which preserve their positions in the
-// queue, travel in a mark (marks.go). The stopping router adds the mark before it removes the old session from the session
-// list. It removes the mark when the successor's router has removed its own entry in successorMarks.
+// When a client moves away from a stopping router, its waiting calls are handed back: the router refuses them, and the
+// client repeats them in its new session. This file has both routers' parts of that. The calls' waiting times (ages), which
+// preserve their positions in the queue, travel in a record that is replicated to all routers (marks.go). The stopping
+// router adds the record before it removes the old session from the session list. It removes the record when the new
+// session's router has removed its own entry in successorMarks.
 
 // handBackCalls refuses the session's calls that have reached no callee, so that the client repeats them at another router,
 // and returns their ages. The client must have stopped sending new calls. A call that a callee has declined or lost is not
@@ -35,8 +36,9 @@ func (h *handler) handBackCalls() []ages.Call {
 	return calls
 }
 
-// offerAges publishes the ages of the handed-back calls for the successor, the client's new session, if there is exactly
-// one. The returned function waits until the successor's router has read the ages, and then withdraws them.
+// offerAges publishes how long the given calls have waited, so that they keep their queue positions when the client repeats
+// them at another router. successors lists the client's new sessions; nothing is published unless there is exactly one. The
+// returned function waits until the new router has read the times, and then withdraws them.
 func (h *handler) offerAges(calls []ages.Call, successors []wamp.ID) (end func()) {
 	if len(calls) == 0 || len(successors) != 1 {
 		return func() {}
@@ -50,8 +52,8 @@ func (h *handler) offerAges(calls []ages.Call, successors []wamp.ID) (end func()
 	}
 }
 
-// receiveAges reads the ages of the calls that the client's previous router has handed back. It runs once, through
-// succession.received.
+// receiveAges reads how long the client's calls had waited when its previous, stopping router refused them, so that the
+// repeated calls keep their queue positions. It runs only once.
 func (h *handler) receiveAges() {
 	s := h.succession
 	if _, listed := h.realm.Cluster.Session(s.predecessor); listed {
@@ -69,7 +71,7 @@ func (h *handler) receiveAges() {
 }
 
 // call passes a CALL to the dealer. In a session that has moved from a stopping router, the first calls may repeat calls
-// that were handed back there. These keep their age in the queue.
+// that were queued and then refused there. These keep their waiting time, and so their position in the queue.
 func (h *handler) call(m *wamp.Message) {
 	s := h.succession
 	if s == nil || s.repeated || strings.HasPrefix(m.URI, "wamp.") {

@@ -39,8 +39,8 @@ func (h host) Event(name string, e *cluster.Event) cluster.Waiter {
 // Meta implements cluster.Host.
 func (h host) Meta(e *cluster.MetaEvent) { h.withRealm(e.Realm, func(r *Realm) { r.meta.Event(e) }) }
 
-// WantsMeta reports whether Meta needs a realm's meta events of the given kind. It returns true for a realm that this router
-// does not serve, because calls may be waiting for some of those events.
+// WantsMeta reports whether this router needs a realm's meta events of the given kind. It returns true for a realm that this
+// router does not serve, because calls may be waiting for some of those events.
 func (h host) WantsMeta(name string, kind cluster.MetaKind) bool {
 	realm := h.Get(name)
 	return realm == nil || realm.meta.NeedsMetaEvents(kind)
@@ -80,7 +80,7 @@ func (h host) Changed(key cluster.ProcedureKey) {
 	h.Set.Changed(admin.ProcedureKey{Realm: key.Realm, Match: v1alpha1.MatchPolicy(key.Match.String()), URI: key.URI})
 }
 
-// ObservePeers implements nodehost.PeerObserver. It stores live, which lists the other routers, in LivePeers.
+// ObservePeers implements nodehost.PeerObserver. It keeps live, a function that lists the other routers, for later use.
 func (h host) ObservePeers(live func() []*registry.Member) { h.LivePeers = live }
 
 // ReceiveNote implements nodehost.NoteReceiver. It passes a message from another router's Node.SendNote to Config.Notes.

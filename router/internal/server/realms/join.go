@@ -43,7 +43,7 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch rules := in.Access.Load(); {
-	// SendAway has already collected its sessions, so the drain would cut off the calls of a later session.
+	// The drain has already listed the sessions that it closes gracefully, so it would cut off the calls of a later session.
 	case r.Refusing.Load():
 		return nil, session.Stopping()
 	case rules == nil:
@@ -96,8 +96,8 @@ func (r *Set) sessionsElsewhere(in *Realm, authID string, limit int, succeeds *s
 		}
 		return n < limit
 	}
-	// Count the marks first: a moving session is added to the session list before its mark is removed, so this order cannot
-	// miss it.
+	// First count the new sessions of moving clients that are not in the session list yet. Such a session is added to the
+	// list before its entry in waitingMarks is removed, so this order cannot miss it.
 	r.marks(in, waitingMarks).SessionsOf(authID, count)
 	in.Cluster.SessionsOf(authID, count)
 	return n

@@ -55,7 +55,8 @@ func valueOr(value *int32, standard int) int {
 	return int(*value)
 }
 
-// limitOrMax is like valueOr, but returns math.MaxInt for 0, which means no limit in the configuration.
+// limitOrMax returns *value, or standard if value is nil. It returns math.MaxInt in place of 0, which means no limit in the
+// configuration.
 func limitOrMax(value *int32, standard int) int {
 	if n := valueOr(value, standard); n > 0 {
 		return n

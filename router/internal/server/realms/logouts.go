@@ -56,8 +56,8 @@ func (m *KillMark) LaterKill(realm string, who *auth.Identity) (broker.Eviction,
 	return broker.Eviction{}, false
 }
 
-// AddCookieSession tracks s, which has just logged in with a cookie, so that session kills reach it. It ends s if a kill
-// after the mark since applies to it.
+// AddCookieSession tracks s, which has just logged in with a cookie, so that calls such as wamp.session.kill_by_authid reach
+// it. since is the last such kill that the log-in has taken into account. If a later kill selects s, s is ended.
 func (r *Set) AddCookieSession(s *session.Session, since *KillMark) {
 	r.mu.Lock()
 	h := r.handlers[s.ID]

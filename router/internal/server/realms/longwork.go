@@ -17,9 +17,9 @@ const reportedDelay = 3 * time.Second
 const endlessStreamText = "the stream was ended because the router ends the session of its callee: open it again"
 
 // leavingCallee is a departure.Session that applies the setting duringHandover to the invocations of a closing session.
-// Invocations with End do not delay the close. Long invocations with Overlap make a standby take over, since the client
-// cannot reconnect before they finish. If the session has a job, endless streams do not delay the close either: the job
-// would be idle meanwhile, and the deadline would end them anyway.
+// Invocations with duringHandover: End do not delay the close. Long invocations with duringHandover: Overlap make a standby
+// take over, since the client cannot reconnect before they finish. If the session has a background job, streaming calls that
+// seem endless do not delay the close either: the job would be idle meanwhile, and the deadline would end them anyway.
 type leavingCallee struct {
 	departure.Session
 	handler *handler
@@ -28,8 +28,8 @@ type leavingCallee struct {
 	since      time.Time
 	handsOver  bool
 	reported   map[longcalls.Procedure]bool
-	// ending and endless are the IDs of the invocations that do not delay the close: those with duringHandover: End, and
-	// endless streams. review updates both.
+	// ending and endless are the IDs of the invocations that do not delay closing the session: those with duringHandover:
+	// End, and streaming calls that are assumed never to finish. classifyInvocations updates both.
 	ending, endless map[wamp.ID]bool
 }
 
@@ -42,8 +42,8 @@ func (h *handler) newLeavingCallee(s departure.Session, deadline time.Time) *lea
 	return l
 }
 
-// review updates ending and endless from the open invocations. It starts a handover to a standby if a long invocation has
-// duringHandover: Overlap.
+// classifyInvocations finds the open invocations that must not delay closing the session, and stores them in l.ending and
+// l.endless. It starts a handover to a standby if a long invocation has duringHandover: Overlap.
 func (l *leavingCallee) review() {
 	h := l.handler
 	work := h.dealer.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Time{})

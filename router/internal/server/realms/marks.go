@@ -22,9 +22,11 @@ const (
 	waitingMarks markKind = " waiting"
 	// successorMarks map the ID of a moving client's old session to the ID of its new session.
 	successorMarks markKind = " successors"
-	// movingMarks record the ID of each session in moves.sessions, so that other routers can tell that the session is open.
+	// movingMarks record the ID of each session that may be missing from the session list while its client moves between
+	// routers. They show other routers that the session is open.
 	movingMarks markKind = " moving"
-	// ageMarks map the ID of a moving client's new session to the ages of the calls that it will repeat.
+	// ageMarks map the ID of a moving client's new session to the time that each call it will repeat has already waited at
+	// the old router.
 	ageMarks markKind = " ages"
 )
 
@@ -43,7 +45,8 @@ func (h *handler) mark(kind markKind, key string) (remove func()) {
 	return h.markWith(kind, key, nil)
 }
 
-// markWith is like mark, but attaches details, a CBOR dictionary, to the record.
+// markWith publishes to all routers a record that maps key to this session's ID and to details, a CBOR dictionary. The
+// returned function removes the record.
 func (h *handler) markWith(kind markKind, key string, details []byte) (remove func()) {
 	id := wamp.RandomID()
 	h.set.marks(h.realm, kind).Joined(&cluster.SessionInfo{Session: id, AuthID: key, AuthRole: markKey(h.session.ID), Details: string(details)})

@@ -60,8 +60,8 @@ func (r *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	return next
 }
 
-// noteExclusiveInMinority marks the session for WatchMinority to close, if register is for an exclusive procedure and the
-// router is in the minority of a split.
+// noteExclusiveInMinority schedules the session to be closed if register is for a procedure with failover.exclusive, and the
+// router is on the minority side of a network partition.
 func (h *handler) noteExclusiveInMinority(register *wamp.Message) {
 	if !h.set.Node.Minority() {
 		return

@@ -13,7 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file has the stopping router's side of the protocol that package move describes.
+// This file implements the stopping router's side of a move, in which a client opens a session at another router while its
+// calls here finish. Package move describes the protocol.
 
 const (
 	// noticeAfter is how long a stopping router waits for a session's open calls before it asks the client to move to
@@ -28,7 +29,8 @@ const (
 	// otherRoutersWait is how long a session's move waits for other routers to report the client's new session, and to
 	// receive on_leave for the old session.
 	otherRoutersWait = time.Second
-	// lastStepWait is how long the router waits for a move to finish after it has answered move.PrepareProcedure.
+	// lastStepWait is how long the router waits for a client to finish moving to another router, after it has answered the
+	// client's call of move.PrepareProcedure.
 	lastStepWait = 3 * time.Second
 )
 
@@ -59,7 +61,8 @@ type mover struct {
 
 	state     *moveState // nil until the client is asked to move
 	noticedAt time.Time
-	// ready is true if the last call of Open found that the move can begin, and so reported no open calls.
+	// ready is true if the last call of Open found that the client's move to another router can begin. Open then reports no
+	// open calls.
 	ready bool
 }
 
@@ -102,9 +105,10 @@ func (m *mover) Open() (calls, invocations int) {
 // canMove reports whether the client has opened its new session at another router, and only invocations can still delay the
 // move.
 //
-// Unless the client repeats calls in order, a queued call delays the move: it might be refused at the deadline, and then be
-// repeated after the new session's calls. The exception is a call that spec.queue times out before lastStart, because the
-// caller of an overloaded pool always has such calls; see endWaits.
+// A queued call delays the move to another router, unless the client repeats refused calls in order. The call might be
+// refused at the deadline, and then be repeated after the new session's calls. There is an exception for a call that
+// spec.queue times out while a move can still begin, because the caller of an overloaded service always has such calls; see
+// endWaits.
 func (m *mover) canMove() bool {
 	if m.state == nil || m.state.prepare.Load() == 0 || !time.Now().Before(m.lastStart) {
 		return false
@@ -230,7 +234,8 @@ func (h *handler) takeStep(state *moveState, m *wamp.Message) {
 }
 
 // moveOut removes the session from the realm, but leaves its open calls and invocations running. It returns when no request
-// of the client's new session can overtake a request of this session. endOffer is the function that offerAges returned.
+// of the client's new session can overtake a request of this session. endOffer waits until the new session's router has read
+// the waiting times of the calls that the client will repeat, and then withdraws those times.
 func (h *handler) moveOut() (endOffer func()) {
 	h.session.Via().BeforeWait()
 	var handedBack []ages.Call

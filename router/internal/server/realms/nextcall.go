@@ -22,7 +22,7 @@ const (
 // The delay lasts about one round trip. With a longer delay, the router would also refuse the next call of a program that
 // pauses between calls, although that call could succeed in the next session.
 //
-// The session keeps its paused registrations meanwhile, so the delay does not count against spec.hold or
+// While the close is delayed, the session keeps its paused registrations. So the delay does not count against spec.hold or
 // failover.returnWithin.
 type nextCall struct {
 	session retiring
@@ -33,7 +33,8 @@ type nextCall struct {
 	pinged bool
 }
 
-// observe restarts the wait if the session has an open call. Call it before each departure.Departure.Step.
+// observe restarts the wait for the client's next call if the closing session has an open call. Call it before each
+// departure.Departure.Step.
 func (n *nextCall) observe(now time.Time) {
 	if calls, _ := n.session.Open(); calls > 0 {
 		n.until = now.Add(nextCallWait)
@@ -56,7 +57,8 @@ func (n *nextCall) expected(now time.Time) bool {
 	return true
 }
 
-// limitToRoundTrip pings the client, and shortens the wait once the pong has arrived.
+// limitToRoundTrip pings the client. Once the pong has arrived, it shortens the time that the closing session waits for
+// another call.
 func (n *nextCall) limitToRoundTrip(now time.Time) {
 	conn, ok := n.session.handler.session.Liveness().(contract.RoundTripper)
 	if !ok {

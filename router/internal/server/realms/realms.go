@@ -44,7 +44,7 @@ type Realm struct {
 	// Access holds the realm's rules for log-in and permissions, or nil while the realm is not served. Sessions read it for
 	// each request, so new permissions apply from the next request on.
 	Access atomic.Pointer[auth.Realm]
-	// history holds the current rules of the event history. Only the goroutine that applies documents uses it.
+	// history holds the current rules of the event history. Only the goroutine that applies configuration changes uses it.
 	history []broker.HistoryRule
 	// clearTopics is the set of topics whose events invalidate the cached answers of the authorizers in this realm. Only the
 	// goroutine that applies documents uses it.
@@ -111,8 +111,8 @@ type Set struct {
 	forgetting        sync.Mutex
 	forgottenRefusals LimitRefusals
 
-	largeServices atomic.Pointer[map[string]bool] // see IsLargeService
-	// pools maps a realm's name to its overload settings, as of the last call of Declare.
+	largeServices atomic.Pointer[map[string]bool] // the services whose procedures report spec.traffic statistics only once they are called
+	// pools maps a realm's name to its procedures' overload settings, such as spec.queue, as of the last call of Declare.
 	pools map[string]realmPools
 }
 

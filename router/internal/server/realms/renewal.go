@@ -31,7 +31,8 @@ func (h *handler) renewToken(m *wamp.Message) {
 		h.answerRenewal(request, err)
 		return
 	}
-	// This goroutine authorizes the session's requests, so no authorization that uses a dropped answer is still in progress.
+	// This goroutine also authorizes the session's requests, so no request is still being authorized with one of the cached
+	// authorizer answers that are dropped here.
 	h.session.DropAnswers()
 	if !h.session.Role().HasAuthorizer() {
 		h.answerRenewal(request, h.extend(&renewed))
@@ -84,14 +85,14 @@ func firstText(p wamp.Payload) (string, bool) {
 	return "", false
 }
 
-// authorizeAgain replaces the dropped answers of the session's authorizer, and revokes the subscriptions and
-// registrations that are no longer allowed. It reports whether all questions were answered.
+// authorizeAgain asks the authorizer again about all access that it had allowed the session, and revokes the subscriptions
+// and registrations that are no longer allowed. It reports whether the authorizer answered every call.
 func (h *handler) authorizeAgain(streams []access.Grant) bool {
 	round := newReviewRound()
 	round.reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
 	round.reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
 	round.reconsider(h.session, streams, func(access.Request) {})
-	if !round.wait() { // before CallGrants, which may return the same streams again
+	if !round.wait() { // wait first, because the open calls that are checked next may include the same streams
 		return false
 	}
 	round.reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})

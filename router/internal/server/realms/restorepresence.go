@@ -15,15 +15,15 @@ const (
 	declaredGone = "other routers have published the testaments of this session while its router was out of reach: connect again"
 )
 
-// Reunited implements nodehost.ReunionObserver. It starts restorePresence when a router that was unreachable is connected
-// again.
+// Reunited implements nodehost.ReunionObserver. When a router that was unreachable is connected again, it announces anew, in
+// the background, the sessions that the other router has declared gone or has never seen.
 func (h host) Reunited(with contract.Reunion) { go h.restorePresence(with) }
 
-// restorePresence repairs presence after a split. For each session that the other router has declared gone or has never
-// seen, it republishes the events that the session has retained on the topics of its testaments. If a session was declared
-// gone and lacks such an event, it is closed, so that its client reconnects and announces itself again. Only the smaller
-// side of the split closes sessions: the larger side keeps its callees (P6 in docs/guarantees.md), and one unstable router
-// must not disconnect the clients of all others.
+// restorePresence makes clients appear online again after a network partition. For each session that the other router has
+// declared gone or has never seen, it republishes the events that the session has retained on the topics of its testaments.
+// If a session was declared gone and lacks such an event, it is closed, so that its client reconnects and announces itself
+// again. Only the smaller side of the partition closes sessions: the larger side keeps its callees (P6 in
+// docs/guarantees.md), and one unstable router must not disconnect the clients of all others.
 func (r *Set) restorePresence(with contract.Reunion) {
 	var unannounced []*handler
 	for _, h := range r.all() {

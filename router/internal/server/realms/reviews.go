@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	// reviewEvery is the shortest time between two reviews of a realm. A review asks the authorizers again about access
-	// whose cached answer is outdated.
+	// reviewEvery is the shortest time between two rechecks of a realm's existing access. A recheck asks the authorizers
+	// again about each subscription or registration whose cached answer is outdated.
 	reviewEvery = 250 * time.Millisecond
 	// reviewFor is how long the router keeps looking for outdated authorizer answers after a change of access. A request
 	// that was waiting for its authorizer during the change takes effect later, with an outdated answer.
 	reviewFor = 2 * access.Timeout
-	// reviewConcurrency is the most authorizer calls that one review of existing access makes at a time.
+	// reviewConcurrency is the most authorizer calls that run at a time while existing subscriptions and registrations are
+	// authorized again.
 	reviewConcurrency = 32
 )
 
@@ -60,7 +61,8 @@ type reviews struct {
 	until   time.Time
 }
 
-// extend makes the reviews continue for reviewFor from now. It reports whether the caller must start their goroutine.
+// extend makes the router keep looking for outdated authorizer answers until reviewFor from now. It reports whether the
+// caller must start the goroutine that does so.
 func (v *reviews) extend() (start bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -68,8 +70,8 @@ func (v *reviews) extend() (start bool) {
 	return start
 }
 
-// finish reports whether the review goroutine may stop, which it may after a review that began at or after v.until. If so,
-// it clears running.
+// finish reports whether the goroutine that replaces outdated authorizer answers may stop, and if so clears v.running. It
+// may stop if its last round began at or after v.until.
 func (v *reviews) finish(began time.Time) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -98,16 +100,16 @@ func (r *Set) startReviews(in *Realm) {
 }
 
 // noteJob records that the session has requested a lease. Its registrations now need current authorizer answers, so the
-// first call starts a review of answers that were invalidated earlier.
+// first call makes the router replace the answers that were invalidated earlier.
 func (h *handler) noteJob() {
 	if !h.hasJob.Swap(true) && h.session.Role().HasAuthorizer() {
 		h.set.startReviews(h.realm)
 	}
 }
 
-// reviewedRegistrations returns the session's registrations for which an outdated authorizer answer must be replaced. Few
-// callees register again after a revocation. So a registration is included only if new realm rules need another answer, or
-// if a lease may depend on it.
+// reviewedRegistrations returns the session's registrations that must be authorized again if their authorizer's answer is
+// outdated. Few callees register again after a revocation. So a registration is included only if new realm rules need
+// another answer, or if a job's lease may depend on it.
 func (h *handler) reviewedRegistrations() []access.Grant {
 	return slices.DeleteFunc(h.dealer.Grants(), func(g access.Grant) bool {
 		procedure := cluster.ProcedureKey{Realm: h.realm.Name, Match: g.Match, URI: g.URI}
@@ -133,7 +135,8 @@ func (r *Set) review(in *Realm) bool {
 	return round.wait()
 }
 
-// reviewRound runs the concurrent authorizer calls of one review of existing access.
+// reviewRound runs a batch of concurrent authorizer calls that check whether existing access, such as a subscription, is
+// still allowed.
 type reviewRound struct {
 	questions sync.WaitGroup
 	open      chan struct{}
@@ -142,8 +145,8 @@ type reviewRound struct {
 
 func newReviewRound() *reviewRound { return &reviewRound{open: make(chan struct{}, reviewConcurrency)} }
 
-// reconsider asks the authorizer again, in the background, about each of grants whose answer is outdated. It calls recheck
-// for each grant that gets a new answer.
+// reconsider asks the authorizer again, in the background, about each of grants (allowed requests such as subscriptions)
+// whose answer is outdated. It calls recheck for each one that gets a new answer.
 func (v *reviewRound) reconsider(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
 	for _, g := range grants {
 		last := g.Answer.Load()

@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// electionRules implements contract.Rules for one version of the documents.
+// electionRules tells the election of active callees which procedures are optional, and which roles may register them. It
+// implements contract.Rules for one version of the configuration.
 type electionRules struct {
 	services *services.Index
 	realms   map[string]*auth.Realm

@@ -26,24 +26,27 @@ const predecessorPoll = 100 * time.Millisecond
 // succession is the state of a session that replaces the same client's session at a stopping router.
 type succession struct {
 	predecessor wamp.ID
-	// waits is true if the session stays out of the session list until its predecessor has left. It is false for an
-	// anonymous session with a new authid.
+	// waits is true if the session stays out of the session list until the client's old session, at a stopping router, has
+	// left. It is false for an anonymous session with a new authid.
 	waits bool
-	// first is true if no other session has joined to replace the predecessor. Only the first replacement may join a realm
-	// that is at its limit of sessions.
+	// first is true if no other session has joined to replace the client's old session. Only the first replacement may join
+	// a realm that is at its limit of sessions.
 	first bool
-	// waitOver makes endWait act only once: when the session is added to the session list, or ends before that.
+	// waitOver ensures that the wait for the client's old session ends only once: when the new session is added to the
+	// session list, or ends before that.
 	waitOver sync.Once
-	// unmark removes the entry in waitingMarks. It is nil unless waits is set.
+	// unmark removes the replicated record that counts this session toward the limits of sessions while it is not in the
+	// session list. It is nil unless waits is set.
 	unmark func()
-	// stop ends the goroutine that watches the predecessor.
+	// stop ends the goroutine that waits for the client's old session to leave.
 	stop context.CancelFunc
 
-	// received runs receiveAges, which sets ages. Afterwards, only the goroutine that reads the connection uses ages and
-	// repeated.
+	// received ensures that ages, the waiting times of the calls that the client's old router has refused, is fetched only
+	// once. Afterwards, only the goroutine that reads the connection uses ages and repeated.
 	received sync.Once
 	ages     ages.List
-	// repeated is true once no handed-back call remains for the client to repeat, so that all further calls are new.
+	// repeated is true once the client has no more calls to repeat that its old router has refused, so that all further
+	// calls are new.
 	repeated bool
 }
 
@@ -95,8 +98,8 @@ func (h *handler) beginSuccession() {
 	}()
 }
 
-// waitingKey returns the key of a session in waitingMarks: its authid, or "" for an anonymous session, which counts toward
-// no principal's limit.
+// waitingKey returns the key under which a moving client's new session is counted until it is in the session list: its
+// authid, or "" for an anonymous session, which counts toward no principal's limit.
 func waitingKey(identity *auth.Identity) string {
 	if identity.Method == auth.Anonymous {
 		return ""

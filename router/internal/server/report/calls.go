@@ -62,7 +62,7 @@ func Calls(in *realms.Set, ofRealm, text string) *view.OpenCalls {
 }
 
 // mayMatch reports whether call passes the URI filter text: its called or declared URI contains text, or text begins with
-// the declared URI. The latter holds for every call of an undeclared procedure.
+// the declared URI. Calls of undeclared procedures always pass, because their declared URI is empty.
 func mayMatch(call dealer.OpenCall, text string) bool {
 	return strings.Contains(call.URI, text) || strings.Contains(call.Declared, text) || strings.HasPrefix(text, call.Declared)
 }

@@ -27,7 +27,8 @@ type memberState struct {
 	found time.Time
 	// stopped is true once the history has a RouterStopped entry for the router.
 	stopped bool
-	// supportsNotes is true once the router has sent a note (notes.go), which shows that its release supports them.
+	// supportsNotes is true once the other router's Recorder has sent a message (a note), which shows that its release
+	// supports such messages.
 	supportsNotes bool
 }
 
@@ -85,19 +86,19 @@ type subjectState struct {
 	// inOutage is true if the service or procedure has lost all its instances.
 	inOutage    bool
 	outageEnded time.Time
-	// outageListed is true if the beginning of the last outage got its own history entry, and was not merged into another by
-	// limitAlike.
+	// outageListed is true if the beginning of the last outage got its own history entry, and was not merged into the entry
+	// of another procedure.
 	outageListed bool
 	// disturbed is the time of the last change that can affect callers, which is any change except a joining instance.
 	disturbed time.Time
-	// entry and entryAt identify, by subject and time, the history entry that affected calls are attributed to. The entry
-	// belongs to another procedure if limitAlike has merged the change into it.
+	// entry and entryAt identify, by service or procedure and by time, the history entry that failed or delayed calls are
+	// attributed to. The entry belongs to another procedure if the same change of many procedures was merged into one entry.
 	entry   view.Subject
 	entryAt time.Time
 }
 
-// noteChange updates s for change. entry is the history entry that represents the change: change itself, or the entry that
-// limitAlike has merged it into.
+// noteChange records change as the latest event that can affect the callers of a service or procedure. It ignores joining
+// instances. entry is the history entry that represents the change: change itself, or the entry that it was merged into.
 func (s *subjectState) noteChange(change, entry *incidents.Change) {
 	if change.Kind == incidents.InstanceJoined {
 		return
@@ -263,14 +264,14 @@ func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, c
 		state.active = ""
 		changes = append(changes, incidents.Change{At: at, Kind: incidents.OutageBegan, Subject: subject})
 	}
-	if len(present) > 0 || state.instances != nil { // nil means that the subject never had an instance
+	if len(present) > 0 || state.instances != nil { // nil means that the service or procedure never had an instance
 		state.instances = present
 	}
 	return changes
 }
 
-// noteDepartures appends to r.departures the instances of subject at this router that have stopped or crashed. It skips
-// instances whose session the router itself has ended.
+// noteDepartures appends to r.departures this router's instances of a service or procedure that have stopped or crashed. It
+// skips instances whose session the router itself has ended.
 func (r *Recorder) noteDepartures(subject view.Subject, before, after map[wamp.ID]instanceName, callees []registry.CalleeInfo) {
 	in := r.reporter.realms
 	for session, instance := range before {
@@ -295,7 +296,8 @@ func (r *Recorder) nameOf(callee *registry.CalleeInfo) instanceName {
 	return instanceName{name: cmp.Or(name, "session "+strconv.FormatUint(uint64(callee.Session), 10)), router: callee.Replica, since: registry.StampTime(callee.Stamp)}
 }
 
-// compareActive returns history entries for the changes of subject's active instance since the previous call.
+// compareActive returns a history entry for each time that the active instance of a service or procedure has changed since
+// the previous call.
 func (r *Recorder) compareActive(subject view.Subject, state *subjectState) []incidents.Change {
 	key := keyOf(subject)
 	kind := incidents.Moved

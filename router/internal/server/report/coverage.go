@@ -46,8 +46,8 @@ func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster
 	return c
 }
 
-// lacking returns the sorted URIs of the procedures in wanted that the set has does not cover, either directly or by a
-// pattern. It skips optional procedures.
+// lacking returns the sorted URIs of the procedures in wanted that are not in offered, and are not served by a pattern in
+// it. It skips optional procedures.
 func (c coverage) lacking(wanted iter.Seq[cluster.ProcedureKey], has map[cluster.ProcedureKey]bool) (uris []string) {
 	registered := func(key cluster.ProcedureKey) bool {
 		if has[key] || key.Match != cluster.Exact {

@@ -28,7 +28,8 @@ type episodeKey struct {
 type episode struct {
 	// change is the problem's latest entry in the history. Its Kind is empty until the problem is recorded.
 	change incidents.Change
-	// settled is true if recordState need not add a history entry: it has done so, or the problem is older than the router.
+	// settled is true if a lasting problem needs no further history entry: it already has one, or it is older than the
+	// router.
 	settled bool
 	// recovered is true if, since the last failure, a sampling interval has had calls but no failure.
 	recovered bool
@@ -121,8 +122,8 @@ func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, s
 	}
 }
 
-// hasUnexplainedFailures reports whether step has failed calls of the kind in key that no recent outage or change of
-// instances explains.
+// hasUnexplainedFailures reports whether a sampling interval (step) had failed calls of the kind in key, although no recent
+// outage or change of instances accounts for them.
 func (r *Recorder) hasUnexplainedFailures(key episodeKey, step *stepCalls) bool {
 	state := cmp.Or(r.subjects[key.subject], &subjectState{})
 	switch key.reason {
@@ -150,8 +151,8 @@ func (r *Recorder) withinStep(key episodeKey, p *view.Problem, step *stepCalls) 
 	return &current
 }
 
-// isRejectionProblem reports whether p is about a callee that rejects calls (view.IsRejection). stepCalls does not count
-// such calls as failed.
+// isRejectionProblem reports whether p is about a callee that answers calls with a standard WAMP error, such as
+// wamp.error.invalid_argument. The sampled call counts do not treat such calls as failed.
 func isRejectionProblem(p *view.Problem) bool { return p.Reason == view.CallsFail && p.Calls == nil }
 
 // idOf returns the ID of a problem's entry in the history.

@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 )
 
-// Forget drops expired history entries, earlier roles and remembered procedures. It must be called about once a minute.
+// Forget drops expired records: history entries, earlier versions of roles, and the names of formerly registered procedures.
+// It must be called about once a minute.
 func (r *Recorder) Forget() {
 	now := time.Now()
 	r.Past.forget(now)

@@ -29,8 +29,8 @@ type batch struct {
 	listed bool
 }
 
-// addBatches appends the calls of one sampling interval to s.unattributed, with the rejected calls in a separate batch.
-// lastRejection may be zero.
+// addBatches stores the calls of one sampling interval until a history entry explains them. Calls that raised an exception,
+// or were refused or denied, form a separate batch. lastRejection is the time of the last such call, and may be zero.
 func (s *subjectSeries) addBatches(subject view.Subject, step *stepCalls, lastRejection, now time.Time) {
 	rest := step.effect
 	if n := step.raised + step.refused + step.denied; n > 0 {

@@ -25,10 +25,10 @@ const (
 type incidentLog struct {
 	logger *slog.Logger
 	limit  loglimit.Limit
-	// version is the value of Recorder.changes when the history was last read.
+	// version is the history's change counter at the time when the history was last searched for incidents to log.
 	version uint64
-	// lines maps each incident to the line that was last logged for it. An incident that is not in lines is skipped if it
-	// ended before settled.
+	// lines maps each incident to the line that was last logged for it. An incident without such a line is not logged if it
+	// ended before the time in settled.
 	lines   map[incidentKey]loggedLine
 	settled time.Time
 	// due is the earliest time at which an ongoing incident will be over, or zero if none is ongoing.

@@ -174,7 +174,7 @@ func (j *Jobs) find(r *Reporter) []view.Problem {
 	now := time.Now()
 	accepted, refused := j.current(now)
 	var found []view.Problem
-	waiting := map[view.Subject]jobKey{} // for each subject, the job that has waited longest
+	waiting := map[view.Subject]jobKey{} // for each service or procedure, the job that has waited longest for the lease
 	held := map[view.Subject]bool{}
 	for key, one := range accepted {
 		subject, declared := r.subjectOf(key.procedure)
@@ -204,8 +204,8 @@ func (j *Jobs) find(r *Reporter) []view.Problem {
 	return append(found, r.refusedJobProblems(refused)...)
 }
 
-// leaseIsHeld reports whether any session holds the lease of procedure or of its service. The procedures of a pool have no
-// active instance, so a pool's lease is found only under the key of its service.
+// leaseIsHeld reports whether any session holds the lease of procedure or of its service. In a service whose instances share
+// the calls, procedures have no active instance, so the lease is found only under the key of the service.
 func (r *Reporter) leaseIsHeld(subject view.Subject, procedure cluster.ProcedureKey) bool {
 	node := r.realms.Node
 	if subject.Service != "" && node.LeaseOf(registry.ServiceKey(subject.Realm, subject.Service)).Session != 0 {

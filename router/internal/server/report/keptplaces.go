@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// keptPlaces returns the procedures with the most calls that have ended for their callers, but still occupy a place in the
+// keptPlaces returns the procedures with the most calls that have ended for their callers, but still count against the
 // concurrency limit of a callee at this router.
 func (r *Reporter) keptPlaces() []view.KeptPlaces {
 	var parts []view.KeptPlaces

@@ -18,8 +18,8 @@ import (
 // has received no note, and learns from the reply that the router's release supports notes.
 
 const (
-	// maxNoteBytes limits both the total size of the received notes that are queued for the Recorder, and the size of a note
-	// that it sends.
+	// maxNoteBytes limits the messages (notes) that the Recorders of different routers exchange: both the total size of the
+	// queued incoming messages, and the size of each outgoing message.
 	maxNoteBytes = 8 << 20
 	// historyCopies is the number of routers to which a stopping router sends its history.
 	historyCopies = 2
@@ -29,7 +29,7 @@ const (
 
 // note is a JSON message from one router's Recorder to another's. Later releases may add fields.
 type note struct {
-	// Greets is true if the receiver should reply, to show that it supports notes.
+	// Greets is true if the receiving router should reply, to show that its release supports these messages.
 	Greets bool `json:"greets,omitempty"`
 	// Departures lists the instances at the sending router that have stopped or crashed.
 	Departures []formerInstance `json:"departures,omitempty"`
@@ -109,7 +109,8 @@ func (r *Recorder) broadcast(n *note) {
 	r.send(n, r.peers(func(*memberState) bool { return true })...)
 }
 
-// greet requests a reply from each router that has sent no note yet, to learn whether its release supports notes.
+// greet requests a reply from each router whose Recorder has sent no message yet, to learn whether its release supports such
+// messages.
 func (r *Recorder) greet() {
 	silent := r.peers(func(m *memberState) bool { return !m.supportsNotes })
 	r.Jobs.setComplete(len(silent) == 0)
@@ -153,8 +154,8 @@ func (r *Recorder) HandOver() {
 	}
 }
 
-// handOver implements HandOver in the goroutine of Run. As recipients of the history, it prefers routers that are known to
-// support notes.
+// handOver records the last calls of this stopping router, and sends its history to other routers. It prefers routers whose
+// release is known to accept the history. It runs in the goroutine of Run.
 func (r *Recorder) handOver() {
 	r.compare()
 	r.sample(time.Now())

@@ -21,8 +21,8 @@ const (
 	// that are remembered for one role.
 	roleKept     = time.Hour
 	roleVersions = 8
-	// maxRemembered is the size of each of the two generations in which Past remembers the procedures that services have
-	// registered.
+	// maxRemembered is the size of each of the two maps in which Past remembers the procedures that services have
+	// registered. When the newer map is full, it replaces the older.
 	maxRemembered = 10_000
 	// procedureKept is how long Past remembers a service's procedure after it was last registered or called.
 	procedureKept = time.Hour

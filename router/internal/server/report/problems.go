@@ -38,18 +38,18 @@ type ProblemFinder struct {
 	mu sync.Mutex
 	// windows maps each procedure that has been called to its sliding window of recent calls.
 	windows map[*dealer.Figures]*callWindow
-	// index is the index of the WampServices in the documents that indexed points to.
+	// index looks up the WampService of a procedure. indexed is the configuration from which index was built.
 	index    *services.Index
 	indexed  *config.Documents
 	capacity capacityMonitor
 	found    []view.Problem
 	foundAt  time.Time
-	// vacancies caches the result of Vacancies. Like found, it was computed at foundAt.
+	// vacancies caches the services and procedures with standbys: 0 that have no callee, as of foundAt.
 	vacancies []view.Vacancy
 }
 
-// NewProblemFinder returns a router's ProblemFinder. documents must return the served documents, or nil while the router's
-// view of the cluster's callees is incomplete.
+// NewProblemFinder returns a router's ProblemFinder. documents must return the realms, services and procedures that the
+// router serves, or nil while its view of the cluster's callees is incomplete.
 func NewProblemFinder(reporter *Reporter, recorder *Recorder, clients *transport.Stats, documents func() *config.Documents) *ProblemFinder {
 	return &ProblemFinder{reporter: reporter, recorder: recorder, capacity: capacityMonitor{clients: clients}, documents: documents}
 }
@@ -94,8 +94,8 @@ func (f *ProblemFinder) Vacancies() []view.Vacancy {
 	return vacancies
 }
 
-// findRecent returns the cached results of Find and Vacancies. It recomputes them if they are older than problemsValid, or
-// if the documents have changed.
+// findRecent returns the cached problems, and the services and procedures with standbys: 0 that have no callee. It
+// recomputes both if they are older than problemsValid, or if the served resources have changed.
 func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
 	docs := f.documents()
 	if docs == nil {
@@ -111,8 +111,9 @@ func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
 	return f.found, f.vacancies
 }
 
-// findNow returns the results of failureProblems and, if callees is true, of calleeProblems, without using the cache. ok is
-// false while the router's view of the cluster is incomplete.
+// findNow returns the current problems without using the cache. ofFailures concerns calls, log-ins, jobs, crashes and
+// limits. ofCallees has problems such as a missing callee, and is computed only if callees is true. ok is false while the
+// router's view of the cluster is incomplete.
 func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Problem, ok bool) {
 	docs := f.documents()
 	if docs == nil {
@@ -129,7 +130,7 @@ func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Prob
 	return ofCallees, f.failureProblems(docs), true
 }
 
-// useDocuments rebuilds f.index if docs differs from the indexed documents, and reports whether it did.
+// useDocuments rebuilds the index of WampServices unless it was built from docs, and reports whether it did.
 func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 	if docs == f.indexed {
 		return false
@@ -139,8 +140,8 @@ func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 	return true
 }
 
-// failureProblems returns the problems of calls, log-ins, jobs, crashes and limits. It returns each pair of subject and
-// reason only once, since that pair makes up the labels of a metric.
+// failureProblems returns the problems of calls, log-ins, jobs, crashes and limits. It returns each reason only once for a
+// service or procedure, since that pair makes up the labels of a metric.
 func (f *ProblemFinder) failureProblems(docs *config.Documents) []view.Problem {
 	found := slices.Concat(
 		f.callProblems(), f.rejectionProblems(docs), f.denialProblems(), f.authenticatorProblems(docs),

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxComparedSets is the most distinct sets of procedures that are compared. It bounds the size of
-// RouterServiceState.Comparisons.
+// maxComparedSets limits the comparison of a service's instances to this many distinct sets of registered procedures. It
+// bounds the size of RouterServiceState.Comparisons.
 const maxComparedSets = 8
 
 // procedureSets groups the instances of a service by the procedures that they have registered. Only the operator knows which

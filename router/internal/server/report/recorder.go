@@ -22,8 +22,8 @@ const (
 	// settleTime is how long the Recorder waits before it processes a change, so that it does not compete with a take-over
 	// for CPU time.
 	settleTime = 100 * time.Millisecond
-	// idleFactor throttles Recorder.compare: the pause before the next run is this multiple of the last run's duration. That
-	// leaves the CPU to clients while thousands of procedures come and go.
+	// idleFactor throttles the Recorder's search for changes: the pause before the next search is this multiple of the last
+	// one's duration. That leaves the CPU to clients while thousands of procedures come and go.
 	idleFactor = 50
 	// maxPending is the most changed procedures that are queued individually. Beyond that, the Recorder checks all services
 	// and declared procedures for changes.
@@ -44,7 +44,8 @@ type Recorder struct {
 	// drainBegan is nil until this router begins to stop.
 	drainBegan atomic.Pointer[time.Time]
 	wake       chan struct{}
-	// stopping passes a channel from HandOver to Run, which closes that channel when it has sent the history.
+	// stopping asks Run to send the history to other routers, because this router stops. Run closes the received channel
+	// when it is done.
 	stopping chan chan struct{}
 
 	pendingMu sync.Mutex
@@ -71,7 +72,8 @@ type Recorder struct {
 	episodes       map[episodeKey]*episode
 	// delays maps each procedure that has recently delayed a handover to its latest history entry.
 	delays map[view.Subject]*incidents.Change
-	// foundAtStart is the set of problems that already existed when recording began, and that recordState therefore skips.
+	// foundAtStart is the set of problems that already existed when recording began. Lasting conditions among them get no
+	// history entry.
 	foundAtStart map[episodeKey]bool
 	// newEpisodes counts the problems that began in the current sampling interval; see maxNewEpisodes.
 	newEpisodes int
@@ -89,7 +91,8 @@ type Recorder struct {
 	series map[view.Subject]*subjectSeries
 }
 
-// pendingChanges collects the notifications that Recorder.compare has yet to process.
+// pendingChanges collects the notifications of changed procedures, and the messages of other routers, that the Recorder has
+// yet to process.
 type pendingChanges struct {
 	// since is the time of the first pending notification, or zero if there is none.
 	since time.Time

@@ -19,7 +19,8 @@ import (
 // countedCalls holds the cumulative call counters of one declared procedure at the last sample.
 type countedCalls struct {
 	totals
-	// ended counts all finished calls, including the unknown and never-allowed calls that totals leaves out.
+	// ended counts all finished calls. Unlike the embedded totals, it includes calls of unknown URIs, and calls for which
+	// the caller never had permission.
 	ended            view.Tally
 	answered, waited v1alpha1.RouterTimes
 	// subject is the service or procedure under which the calls are recorded. declaredAt is the last time at which the
@@ -56,7 +57,8 @@ func tallyOf(f *dealer.Figures) view.Tally {
 // stepCalls counts the calls of one service or procedure that ended in one sampling interval.
 type stepCalls struct {
 	ended view.Tally
-	// These split effect.Failed by cause. timeouts includes the calls that their callers gave up on.
+	// The numbers of failed calls, by cause. They add up to effect.Failed. timeouts includes the calls that their callers
+	// gave up on.
 	raised, timeouts, lost, refused, unserved, denied uint64
 	answered                                          v1alpha1.RouterTimes
 	effect                                            incidents.Effect

@@ -16,10 +16,12 @@ type Answer struct {
 	Err error
 
 	options wamp.Dict // the request's options, for asking the authorizer again; see keptOptions
-	clears  uint64    // the value of Authorizers.clears when the authorizer was called
-	drops   uint64    // the value of Cache.drops when the authorizer was called
-	cache   bool
-	until   time.Time // when the cached answer expires; zero if it lasts for the session
+	// clears identifies the last invalidation of the realm's authorizer answers before this answer was requested.
+	clears uint64
+	// drops is how often the session's authorizer answers had been invalidated when this answer was requested.
+	drops uint64
+	cache bool
+	until time.Time // when the cached answer expires; zero if it lasts for the session
 }
 
 // Options returns the request options with which to ask the authorizer again. It returns an empty Dict if a is nil.

@@ -29,8 +29,9 @@ type Authorizers struct {
 	lines  loglimit.Limit
 	open   opencalls.Limits
 
-	// cleared maps a realm's name to the sequence number of its last Clear, as an *atomic.Uint64. Numbers are never reused,
-	// so that no invalidated answer becomes current again after Forget.
+	// cleared maps a realm's name to a sequence number, an *atomic.Uint64, that changes whenever the answers of its
+	// authorizers are invalidated. Numbers are never reused, so that no invalidated answer becomes current again after
+	// Forget.
 	cleared   sync.Map
 	lastClear atomic.Uint64
 	// absent is the set of authorizers that stayed unreachable for a whole Timeout and have not answered since. Requests do
@@ -66,7 +67,7 @@ func (z *Authorizers) clears(realm string) uint64 {
 	return 0
 }
 
-// Current reports whether a is not nil, and has not been invalidated by Clear.
+// Current reports whether the authorizer's answer a is still valid: it is not nil, and Clear has not invalidated it.
 func (z *Authorizers) Current(a *Answer) bool {
 	return a != nil && (z == nil || a.clears == z.clears(a.By.Realm))
 }

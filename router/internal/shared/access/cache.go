@@ -8,14 +8,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
-// maxAnswers is how many answers are cached for a session.
+// maxAnswers is how many answers of authorizers are cached for a session.
 const maxAnswers = 1000
 
 // Cache holds the authorizers' answers for one session. It is safe for concurrent use.
 type Cache struct {
 	mu      sync.Mutex
 	answers map[Request]*Answer
-	// drops counts the calls of Drop. It is written with mu held.
+	// drops counts how often Drop has invalidated all of the session's authorizer answers. It is written with mu held.
 	drops atomic.Uint64
 }
 

@@ -97,8 +97,9 @@ func CallContinues(before, now *auth.Role, procedure string) bool {
 	return Decide(now, r, answer).Allows(auth.Call)
 }
 
-// CallOfRoleContinues is like CallContinues, for a caller whose authid and attributes are unknown. It returns true only if
-// the call could continue for every client that was allowed to make it.
+// CallOfRoleContinues reports whether an open call may continue after its caller's role has changed from before to now, if
+// the caller's authid and attributes are unknown. It returns true only if the call could continue for every client that was
+// allowed to make it.
 func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 	call := Request{Action: auth.Call, URI: procedure}
 	continues := false

@@ -52,7 +52,8 @@ func NewQuestion(by auth.Authorizer, r Request, options wamp.Dict) *Question {
 	return &Question{By: by, Request: r, options: w.Dict()}
 }
 
-// keptOptions returns the options that fit in maxKeptOptions.
+// keptOptions returns the request options to store with the authorizer's answer, for asking again later. It includes only
+// the options that fit in maxKeptOptions bytes.
 func (q *Question) keptOptions() wamp.Dict {
 	if len(q.options.Raw) <= maxKeptOptions {
 		return q.options

@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	// maxDeliveryGroups is the most groups of Delivery records that are kept, and deliveriesPerGroup the most records in
-	// each. The latter exceeds view.CallsPerGroup, because one pattern registration serves calls that the caller's router
-	// puts in several groups.
+	// A callee's router groups its failed and late calls by realm, procedure, error and caller's router. maxDeliveryGroups
+	// is the most groups that are kept, and deliveriesPerGroup the most calls in each. The latter exceeds
+	// view.CallsPerGroup, because one pattern registration serves calls that the caller's router puts in several groups.
 	maxDeliveryGroups  = 256
 	deliveriesPerGroup = 8
-	// evictionSample is how many groups of deliveries are sampled to choose the oldest for eviction.
+	// evictionSample is how many groups of recorded calls are sampled to choose the oldest for eviction.
 	evictionSample = 8
 )
 

@@ -24,13 +24,14 @@ import (
 const (
 	// maxGroups is the most groups of similar calls that are kept for each Cause.
 	maxGroups = 64
-	// keptFor is how long a group is kept after its last call.
+	// keptFor is how long a group of similar failed or slow calls is kept after its last call.
 	keptFor = time.Hour
 	// MaxText is how many bytes are kept of each string that a client has chosen, such as a URI.
 	MaxText = 256
-	// logEvery is the shortest time between two log lines about one group.
+	// logEvery is the shortest time between two log lines about one group of similar calls.
 	logEvery = time.Minute
-	// linePause is the shortest time between two log lines about one cause, beyond the first lineBurst.
+	// linePause is the shortest time between two log lines about calls with the same Cause, after an initial burst of
+	// lineBurst lines.
 	linePause = 6 * time.Second
 	lineBurst = 10
 )
@@ -113,7 +114,7 @@ type familyKey struct {
 
 type family struct {
 	key familyKey
-	// size is the number of call groups in the family, and is never 0.
+	// size is the number of groups of similar calls that belong to this declared procedure or realm. It is never 0.
 	size int
 }
 
@@ -176,7 +177,7 @@ func (l *Log) LoginFailed(realm, method, authID, errorURI, detail string) {
 	l.Add(&Call{Cause: LoginFailed, Realm: realm, Role: method, Caller: authID, Error: errorURI, Detail: detail})
 }
 
-// groupOf returns the group of a call, and adds it if there is none.
+// groupOf returns the group of the calls with the same realm, URI, error and role as c. It creates the group if necessary.
 func (s *groupSet) groupOf(c *Call, now time.Time) *group {
 	kind := view.CallKind{Cause: causeNames[c.Cause], Realm: cut(c.Realm), URI: cut(c.URI), Error: cut(c.Error), Role: cut(c.Role)}
 	known := s.groups[kind]
@@ -199,8 +200,8 @@ func (s *groupSet) groupOf(c *Call, now time.Time) *group {
 	return g
 }
 
-// setFamily assigns g to the family of declared, the declared procedure that g's latest call matches. The family can change
-// when declarations are edited.
+// setFamily counts the call group g under declared, the declared procedure that g's latest call matches. That procedure can
+// change when declarations are edited.
 func (s *groupSet) setFamily(g *group, declared *Pattern) {
 	key := familyKey{realm: g.kind.Realm}
 	if declared != nil {
@@ -269,7 +270,7 @@ func (s *groupSet) allowLogLine(g *group, now time.Time) bool {
 	return true
 }
 
-// List returns all groups, in the order of view.EndedCalls.Sort.
+// List returns all recent failed and slow calls, in groups of similar calls. view.EndedCalls.Sort defines the order.
 func (l *Log) List() *view.EndedCalls {
 	out := &view.EndedCalls{Groups: []view.CallGroup{}, Totals: map[view.Cause]uint64{}}
 	for cause, n := range l.totals.Load() {
@@ -282,7 +283,7 @@ func (l *Log) List() *view.EndedCalls {
 	return out
 }
 
-// Groups returns the groups of one cause, in no order.
+// Groups returns the recent calls that were recorded for cause, in groups of similar calls and in no order.
 func (l *Log) Groups(cause Cause) []view.CallGroup {
 	set := &l.sets[cause]
 	set.mu.Lock()

@@ -41,8 +41,9 @@ type runs struct {
 	byCallee map[*latency.Histogram]*Run
 }
 
-// AddRejection records that a callee has rejected a call (see view.IsRejection). by.Calls must already include that call.
-// recent is the callee's number of recent calls, from its view.RecentCount. l may be nil.
+// AddRejection records that a callee has answered a call with a standard WAMP error, such as wamp.error.invalid_argument
+// (see view.IsRejection). by.Calls must already include that call. recent is the callee's number of recent calls, from its
+// view.RecentCount. l may be nil.
 func (l *Log) AddRejection(by Callee, errorURI string, recent uint64) {
 	if l == nil {
 		return

@@ -16,7 +16,7 @@ type Procedures interface {
 
 // CancelableProcedures is a dealer.MetaProcedures whose asynchronous calls can be canceled.
 type CancelableProcedures interface {
-	// StartCancelable is like Procedures.Start, but also returns a function that cancels the call. cancel is nil if the call
-	// cannot be canceled.
+	// StartCancelable begins an asynchronous call of a meta procedure, and later passes its result to done. cancel cancels
+	// the call, and is nil if that is not possible. started is false if procedure is answered synchronously.
 	StartCancelable(caller *session.Session, procedure string, p wamp.Payload, done func(wamp.Payload, error)) (cancel func(), started bool)
 }

@@ -87,9 +87,9 @@ type Resolver struct {
 	Book *snapshot.Store
 }
 
-// Resolve returns the Facts about an object. It reports false if another operator manages the object's namespace, or if the
-// object's generation has not been compiled into a snapshot yet. In the latter case, Source enqueues the object after the
-// compilation.
+// Resolve returns whether an object's WampCluster has accepted it, and how many routers have loaded it. It reports false if
+// another operator manages the object's namespace, or if the object's generation has not been compiled into a snapshot yet.
+// In the latter case, Source enqueues the object after the compilation.
 func (r *Resolver) Resolve(ctx context.Context, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (Facts, bool, error) {
 	facts := Facts{Cluster: ref.Key(object.GetNamespace())}
 	if owner, err := r.Namespaces.Owner(ctx, object.GetNamespace()); err != nil || owner != "" {

@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// annotationApplied is the StatefulSet annotation that records the templateTraits of the pod template as the operator sent
-// it. Admission webhooks may store a different template, for example with an image from a mirror. The annotation is applied
-// together with the template, so an older operator's apply removes it.
+// annotationApplied is the StatefulSet annotation that records the image and some other properties (templateTraits) of the
+// pod template as the operator sent it. Admission webhooks may store a different template, for example with an image from a
+// mirror. The annotation is applied together with the template, so an older operator's apply removes it.
 const annotationApplied = "wamp-operator.io/applied"
 
 // templateTraits are the properties of an applied pod template that the operator reads back later: to detect a new image,
@@ -50,8 +50,8 @@ func traitsOf(set *appsv1.StatefulSet) templateTraits {
 	return result
 }
 
-// appliedTraits returns the templateTraits that the operator recorded when it last applied the StatefulSet. Older operators
-// recorded none, so it falls back to the stored pod template.
+// appliedTraits returns the image and other properties of the pod template as the operator last sent it, before admission
+// webhooks changed it. Older operators did not record them, so it falls back to the stored pod template.
 func appliedTraits(set *appsv1.StatefulSet) templateTraits {
 	var applied templateTraits
 	err := json.Unmarshal([]byte(set.Annotations[annotationApplied]), &applied)
@@ -61,12 +61,12 @@ func appliedTraits(set *appsv1.StatefulSet) templateTraits {
 	return applied
 }
 
-// annotateApplied records the templateTraits of desired in annotationApplied. Call it after the last change to the pod
-// template.
+// annotateApplied records the image and other properties of desired's pod template in an annotation of desired. Call it
+// after the last change to the pod template.
 func annotateApplied(desired *appsv1ac.StatefulSetApplyConfiguration, shape v1alpha1.PodShape) error {
 	applied := traitsOf(ssa.Convert[appsv1.StatefulSet](desired))
-	// These two traits preserve the defaults of earlier releases. They are not recorded for a value from spec.pod, which
-	// must leave the template when the user removes it from the spec.
+	// HasUser and SpreadsOverNodesOnly let existing pods keep the defaults of earlier releases. Do not set them for a value
+	// that comes from spec.pod: that value must leave the template when the user removes it from the spec.
 	applied.HasUser = applied.HasUser && shape.SecurityContext == nil
 	applied.SpreadsOverNodesOnly = applied.SpreadsOverNodesOnly && shape.TopologySpreadConstraints == nil
 	text, err := json.Marshal(applied)

@@ -65,8 +65,8 @@ func configUserOf(annotations map[string]string, pod *corev1.PodSpec) configUser
 	return user
 }
 
-// configUsers returns a configUser for the StatefulSet's template, followed by one for each pod. It skips a template or pod
-// from which an admission webhook has removed the configuration's file name or hash.
+// configUsers returns which router configuration file the StatefulSet's template reads, followed by the same for each pod.
+// It skips a template or pod from which an admission webhook has removed the configuration's file name or hash.
 func (r *Reconciler) configUsers(ctx context.Context, s *scope) ([]configUser, error) {
 	set, err := r.latestStatefulSet(ctx, s)
 	if err != nil {
@@ -97,7 +97,8 @@ func chooseConfigFile(desired configUser, users []configUser) string {
 	return file
 }
 
-// desiredTemplate returns the pod template for the WampCluster's spec, without the changes of adaptPodTemplate.
+// desiredTemplate returns the pod template for the WampCluster's spec, without the adaptations to service meshes, zones and
+// OpenShift.
 func (r *Reconciler) desiredTemplate(s *scope) *corev1.PodTemplateSpec {
 	return ssa.Convert[corev1.PodTemplateSpec](resource.StatefulSet(s.cluster, r.imageOf(s.cluster), 1).Spec.Template)
 }

@@ -19,7 +19,7 @@ type memory struct {
 	uid types.UID
 	// firstReconcile is the time at which this process first reconciled the WampCluster.
 	firstReconcile time.Time
-	// adopted is true once adoptOrphans has found no more objects to adopt.
+	// adopted is true once a search has found no more objects of the WampCluster that have lost their owner reference.
 	adopted bool
 	// secretsGeneration is the WampCluster's generation when its own Secrets were last read. A new generation may change
 	// spec.commonMetadata, which must then be applied to the Secrets.

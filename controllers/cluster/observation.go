@@ -73,7 +73,7 @@ type observation struct {
 	previous map[string]conditions.State
 }
 
-// podState summarizes a router pod for the status. Terminating pods have none.
+// podState summarizes a router pod that is not terminating, for the WampCluster's status.
 type podState struct {
 	name, ip string
 	node     string
@@ -327,7 +327,8 @@ var (
 	}
 )
 
-// sidecarProblem is like podProblem for the pod's other containers, such as a sidecar that a service mesh has injected.
+// sidecarProblem returns a message that explains why a container other than the router does not start, or "". An example is
+// a sidecar that a service mesh has injected. stuck is true if the problem will not end without a user's action.
 func sidecarProblem(pod *corev1.Pod) (text string, stuck bool) {
 	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		waiting := c.State.Waiting

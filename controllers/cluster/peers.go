@@ -21,8 +21,9 @@ const (
 	// founderAfter is how long starting routers may wait for each other, with none serving, before the operator selects a
 	// founder: a router that starts the cluster alone. A majority of the routers starts without a founder after ten seconds.
 	founderAfter = 30 * time.Second
-	// founderAfterUnreachable replaces founderAfter while a running router is unreachable. It is longer, because that router
-	// may still serve clients on a disconnected node.
+	// founderAfterUnreachable is how long starting routers wait before the operator lets one of them start the cluster
+	// alone, if a running router is unreachable. It is longer than founderAfter, because that router may still serve clients
+	// on a disconnected node.
 	founderAfterUnreachable = 2 * time.Minute
 )
 
@@ -137,7 +138,8 @@ func chooseFounder(s *scope) string {
 	}
 	for _, member := range waiting {
 		if member == m.founder {
-			return member // keep the same founder, or two routers could start separate clusters
+			// Keep the router that was already chosen to start alone, or two routers could start separate clusters.
+			return member
 		}
 	}
 	return waiting[0]

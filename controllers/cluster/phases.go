@@ -85,7 +85,7 @@ func (r *Reconciler) phaseRunner(ctx context.Context, s *scope) func(next phase,
 	}
 }
 
-// isAdopting reports whether a phase has ended the reconcile with errAdopting.
+// isAdopting reports whether the reconcile has ended early because it restored the owner references of orphaned objects.
 func (s *scope) isAdopting() bool {
 	return errors.Is(errors.Join(s.failures...), errAdopting)
 }

@@ -151,8 +151,8 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 	return err
 }
 
-// writeRepairs stores the history of placement repairs in an annotation of the StatefulSet, or removes the annotation if
-// history is nil.
+// writeRepairs stores history, the recent evictions that were meant to spread the routers better, in an annotation of the
+// StatefulSet. It removes the annotation if history is nil.
 func (r *Reconciler) writeRepairs(ctx context.Context, set *appsv1.StatefulSet, history *placement.History) error {
 	if history == nil {
 		return r.writeRecord(ctx, set, placement.Annotation, nil)

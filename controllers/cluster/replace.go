@@ -36,15 +36,15 @@ const capacityCheckTimeout = 15 * time.Second
 // rollout is the state of a rolling update that is kept between reconciles. It is not persisted: a restarted operator
 // reaches the same decisions, only slightly later.
 type rollout struct {
-	// agreedMembers lists the members that were serving when all callee lists were last seen equal. Lists that change
-	// constantly are rarely seen equal, so one agreement of the same members is enough for the rollout to continue.
+	// agreedMembers names the router processes that were serving when their callee lists were last seen equal. Lists that
+	// change constantly are rarely seen equal, so the rollout may continue if the same processes have agreed once.
 	agreedMembers string
 	// stopped is the set of pods that the operator has evicted or deleted. The cache may not show their deletion yet.
 	stopped map[types.UID]bool
 	// evictionRefusedSince is when the PodDisruptionBudget began to refuse the current eviction. A short refusal is normal,
 	// because the budget's status counts a ready pod slightly later than the operator does.
 	evictionRefusedSince time.Time
-	// capacity caches the last result of updateObstacle.
+	// capacity caches the last check of whether a router's replacement pod could be created and scheduled.
 	capacity capacityCheck
 	// trialIdle measures how long this WampCluster has waited while no other WampCluster was trying out the new default
 	// image.
@@ -84,7 +84,8 @@ func (r *Reconciler) statefulSet(ctx context.Context, s *scope) (*appsv1.Statefu
 	return set, nil
 }
 
-// latestStatefulSet is like statefulSet, and reads from the API server if the cache is stale.
+// latestStatefulSet returns the routers' StatefulSet, or nil if it does not exist. It reads from the API server if the
+// cached copy is stale.
 func (r *Reconciler) latestStatefulSet(ctx context.Context, s *scope) (*appsv1.StatefulSet, error) {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil || !s.isStale(set) {
@@ -151,8 +152,8 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	return r.recordImages(ctx, s)
 }
 
-// recheckAfter returns the delay until the next check of a rollout that waits for another WampCluster's image trial or for
-// capacity. No watch reports the end of these waits.
+// recheckAfter returns the polling delay for a rollout that waits for free capacity, or for another WampCluster to test a
+// new default image. No watch reports the end of these waits.
 func (r *Reconciler) recheckAfter(s *scope) time.Duration {
 	switch s.decision.reason {
 	case reasonImageTrial:
@@ -254,7 +255,8 @@ func (r *Reconciler) stopPod(ctx context.Context, s *scope, pod *corev1.Pod, for
 // eventActions maps a rollout action to the action field of its Kubernetes event.
 var eventActions = map[action]string{actionDrain: "Drain", actionRemove: "Remove"}
 
-// rolloutView collects the inputs of decide from the StatefulSet, the pods and the routers' reports.
+// rolloutView collects the state from which the next step of a rolling update is chosen. It reads the StatefulSet, the pods
+// and the routers' reports.
 func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView {
 	m := &s.memory.rollout
 	v := rolloutView{

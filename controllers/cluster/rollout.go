@@ -57,8 +57,8 @@ type decision struct {
 	reason, message string
 	// needsUser is true if the wait cannot end without a user's action.
 	needsUser bool
-	// conditional is true if the pod may be stopped only after two further checks: the trial of a new default image, and the
-	// dry run of the replacement pod.
+	// needsStartChecks is true if the pod may be stopped only after two further checks that its replacement will start: the
+	// canary test of a new default image, and a dry run of the replacement pod.
 	conditional bool
 }
 
@@ -73,7 +73,8 @@ func (d decision) isRoutine() bool {
 	return true
 }
 
-// rolloutView holds all inputs of decide. It is filled in advance, so that a decision rests on one consistent state.
+// rolloutView holds the state of the pods and routers from which decide chooses the next step of a rolling update. It is
+// filled in advance, so that a decision rests on one consistent state.
 type rolloutView struct {
 	// desired is the StatefulSet's spec.replicas. scaling says why the next scaling step has to wait, and is zero if no
 	// scaling is in progress.
@@ -102,8 +103,9 @@ type rolloutView struct {
 	// longOutage is true if no router has been ready, and no pod has been replaced, for stallTimeout.
 	longOutage bool
 
-	// The remaining fields are expensive to compute, so they are filled only after decide has selected a pod with
-	// decision.conditional set. They can keep that pod from being stopped, but never cause another pod to be selected.
+	// The remaining fields predict whether a replacement pod would start. They are expensive to compute, so they are filled
+	// only after decide has selected a pod and set decision.needsStartChecks. They can keep that pod from being stopped, but
+	// never cause another pod to be selected.
 
 	// trial is the other WampCluster that must try out defaultImage before this one uses it, or nil.
 	trial        *trial.Cluster

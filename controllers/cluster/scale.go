@@ -29,17 +29,18 @@ type scaleState struct {
 	restored bool
 	// size is the StatefulSet's spec.replicas as last applied.
 	size int32
-	// published is the cluster size in the last snapshot that the operator tried to write. Even a failed write may have been
-	// stored.
+	// published is the number of routers among which a majority is counted, according to the last snapshot that the operator
+	// tried to write. Even a failed write may have been stored.
 	published scaling.Count
-	// announcing is true from a change of the cluster size until the routers have loaded the snapshot with the new size.
+	// announcing is true from a change of the cluster size (the number of routers among which a majority is counted) until
+	// the routers have loaded the snapshot with the new size.
 	announcing bool
-	// informed is the set of pods whose routers have reported a snapshot with the cluster size informedSize. A pod stays in
-	// the set when it becomes unreachable, because its router keeps that size.
+	// podsWithSize is the set of pods whose routers have confirmed that they count their majority among confirmedSize
+	// routers. A pod stays in the set when it becomes unreachable, because its router keeps using that number.
 	informed     map[types.UID]bool
 	informedSize int32
-	// lastJoined measures how long the newest router has been connected to the others without being included in the cluster
-	// size.
+	// lastJoined measures how long the newest router has been connected to the others without being among the routers from
+	// which the majority is computed.
 	lastJoined conditionTimer
 }
 
@@ -139,8 +140,8 @@ func sizeOf(set *appsv1.StatefulSet) int32 {
 	return *set.Spec.Replicas
 }
 
-// size returns the number of replicas to apply to the StatefulSet. It returns the previous number until a snapshot with the
-// cluster size of s.step has been compiled.
+// size returns the number of replicas to apply to the StatefulSet. It returns the previous number until the snapshot has
+// been compiled with s.step.Count, the number of routers among which a majority is counted.
 func (s *scope) size() int32 {
 	if s.step.Count != 0 && int32(s.step.Count) != s.memory.routers {
 		return s.memory.scale.size

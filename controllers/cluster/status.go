@@ -196,8 +196,8 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	return o
 }
 
-// awaitPodReferences clears podState.stuck for recently created pods that lack a Secret or ConfigMap from spec.pod.env,
-// because that object may be about to be created.
+// awaitPodReferences keeps a recently created pod from being reported as stuck because it lacks a Secret or ConfigMap from
+// spec.pod.env. That object may be about to be created.
 func awaitPodReferences(s *scope, states []podState) {
 	for i := range s.pods {
 		pod := &s.pods[i]

@@ -40,13 +40,13 @@ const (
 
 // trials coordinates the reconciles of all WampClusters, so that only one at a time tries out a new default image.
 type trials struct {
-	// startMu is held from the decision to try out the image until the first router has been stopped, so that two
-	// WampClusters cannot start a trial at once.
+	// startMu ensures that two WampClusters cannot both become the canary for a new default image. It is held from the
+	// decision to test the image until the first router has been stopped.
 	startMu sync.Mutex
 
 	mu sync.Mutex
-	// begun maps a WampCluster's UID to the time at which this process started an image trial in it. The cache may not yet
-	// show the StatefulSet annotation that records the trial.
+	// begun maps a WampCluster's UID to the time at which this process made it the canary for a new default image. The cache
+	// may not yet show the StatefulSet annotation that records this.
 	begun map[types.UID]time.Time
 }
 
@@ -65,8 +65,8 @@ func (t *trials) forget(cluster types.UID) {
 	delete(t.begun, cluster)
 }
 
-// imageRecord returns which images have worked in a WampCluster, and whether it is trying out the default image. An
-// unsuccessful trial stays in the record until the default image changes.
+// imageRecord returns which router images have worked in a WampCluster, and whether it is testing the default image as a
+// canary. An unsuccessful test stays in the result until the default image changes.
 func (r *Reconciler) imageRecord(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet) trial.Record {
 	r.trials.mu.Lock()
 	defer r.trials.mu.Unlock()
@@ -81,8 +81,8 @@ func (r *Reconciler) imageRecord(cluster *v1alpha1.WampCluster, set *appsv1.Stat
 	return record
 }
 
-// recordImages stores in a StatefulSet annotation which images have had a ready router, and which image is on trial. It runs
-// before the template changes, so that the earlier release's image needs no trial after a rollback.
+// recordImages stores in a StatefulSet annotation which images have had a ready router, and which image is being tested as a
+// canary. It runs before the pod template changes, so that the earlier release's image needs no such test after a rollback.
 func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) {
@@ -138,14 +138,15 @@ func (r *Reconciler) awaitedTrial(ctx context.Context, s *scope) (*trial.Cluster
 	if err != nil {
 		return nil, err
 	}
-	// If no other WampCluster starts the trial within stallTimeout, stop waiting. The candidates are then blocked by
-	// something that their status does not show.
+	// Stop waiting if no other WampCluster starts to test the new image within stallTimeout. The WampClusters that seem able
+	// to test it are then blocked by something that their status does not show.
 	idle := trial.Awaited(others, false) == nil
 	overdue := s.hasLasted(&s.memory.rollout.trialIdle, idle, stallTimeout)
 	return trial.Awaited(others, !canSpareRouter(s.cluster) && !overdue), nil
 }
 
-// otherTrials returns the state of the default image's trial in each other WampCluster that this operator manages.
+// otherTrials returns, for each other WampCluster that this operator manages, the state of its canary test of the default
+// router image.
 func (r *Reconciler) otherTrials(ctx context.Context, s *scope) ([]trial.Cluster, error) {
 	var clusters v1alpha1.WampClusterList
 	err := r.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy)
@@ -199,8 +200,8 @@ func (r *Reconciler) trialOf(ctx context.Context, cluster *v1alpha1.WampCluster,
 	return result, nil
 }
 
-// trialState returns the state of an image trial that has been running for elapsed. For a failed trial it also returns a
-// description of the failure.
+// trialState returns the state of a canary test of a new router image. elapsed is the time since the test began. If the test
+// has failed, the string describes the failure.
 func trialState(cluster *v1alpha1.WampCluster, set *appsv1.StatefulSet, pods []corev1.Pod, elapsed time.Duration) (trial.State, string) {
 	stopping := time.Duration(ptr.Deref(set.Spec.Template.Spec.TerminationGracePeriodSeconds, 0)) * time.Second
 	overdue := elapsed > stopping+stallTimeout

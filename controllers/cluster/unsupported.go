@@ -22,8 +22,8 @@ func (u unsupported) all() (all []snapshot.Unsupported) {
 	return all
 }
 
-// updateUnsupported updates memory.unsupported from the routers' errors in loading the snapshot, and reports whether it has
-// changed.
+// updateUnsupported records the fields and values for which routers have refused the snapshot, and reports whether that set
+// has changed.
 func (r *Reconciler) updateUnsupported(s *scope) bool {
 	before, now := s.memory.unsupported, unsupported{}
 	serving := slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool { return routerStatus(&pod).Ready })

@@ -21,16 +21,20 @@ import (
 
 // conflicts caches the record of which object has won each conflict between duplicate declarations; see package winners.
 type conflicts struct {
-	// stored is the content of the winners ConfigMap when it was last read, or "" if it did not exist.
+	// stored is the last read content of the ConfigMap that lists the winners of conflicts between duplicate declarations,
+	// or "" if it did not exist.
 	stored string
-	// written is the content that this operator last wrote to the winners ConfigMap.
+	// written is the content that this operator last wrote to the ConfigMap that lists the winners of conflicts between
+	// duplicate declarations.
 	written string
-	// record lists the current winners of conflicts. It is newer than the ConfigMap until writeWinners has stored it.
+	// record lists the objects that currently take precedence over a duplicate declaration. It is newer than its ConfigMap
+	// until writeWinners has stored it.
 	record winners.Record
 }
 
-// readWinners reads the ConfigMap that records the winners of conflicts between declarations. It requests a new compilation
-// if someone else has edited the ConfigMap, or if the time to wait for winners after a restore has expired.
+// readWinners reads the ConfigMap that records which of two duplicate declarations takes precedence. It has the snapshot
+// compiled again if someone else has edited the ConfigMap, or if the time to wait for the listed objects to be restored from
+// a backup has expired.
 func (r *Reconciler) readWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
 	current := &corev1.ConfigMap{}
@@ -163,9 +167,9 @@ func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
 	})
 }
 
-// releaseWinners gives the winners ConfigMap an owner reference to the deleted WampCluster, so that it is garbage collected.
-// Otherwise a new WampCluster of the same name would look as if it were restored from a backup. The ConfigMap remains if the
-// operator misses the deletion.
+// releaseWinners has the ConfigMap with the winners of conflicts between declarations garbage collected, by giving it an
+// owner reference to the deleted WampCluster. Otherwise a new WampCluster of the same name would look as if it were restored
+// from a backup. The ConfigMap remains if the operator misses the deletion.
 func (r *Reconciler) releaseWinners(ctx context.Context, cluster types.NamespacedName) {
 	uid, known := r.memoryStore.uidOf(cluster)
 	current := &corev1.ConfigMap{}
@@ -184,7 +188,8 @@ func winnersName(cluster types.NamespacedName) types.NamespacedName {
 	return types.NamespacedName{Namespace: cluster.Namespace, Name: winners.ConfigMapName(cluster.Name)}
 }
 
-// requestsForWinners maps a winners ConfigMap to its WampCluster by label, because the ConfigMap has no owner reference.
+// requestsForWinners maps the ConfigMap with the winners of conflicts between declarations to its WampCluster. It uses a
+// label, because that ConfigMap has no owner reference.
 func requestsForWinners(ctx context.Context, configMap client.Object) []ctrl.Request {
 	if configMap.GetName() != winners.ConfigMapName(configMap.GetLabels()[resource.LabelCluster]) {
 		return nil

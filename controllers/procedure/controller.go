@@ -134,7 +134,8 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Complete(r)
 }
 
-// enqueueAttached returns a handler for WampCluster events that enqueues every object that all lists for the cluster.
+// enqueueAttached returns a handler for WampCluster events that enqueues every object that refers to the cluster. The
+// function all lists these objects.
 func enqueueAttached(all attachment.Lister) handler.EventHandler {
 	return handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, cluster client.Object) (out []ctrl.Request) {
 		for _, name := range all(ctx, client.ObjectKeyFromObject(cluster)) {

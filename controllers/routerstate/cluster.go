@@ -26,13 +26,14 @@ type cluster struct {
 	token        string
 	routers      map[string]*router
 	reachability Reachability
-	// deadline fires after Options.Grace. It runs while the cluster has routers and none of them is connected.
+	// deadline is the timer that marks the cluster as Unreachable after Options.Grace. It runs while the cluster has routers
+	// and none of them is connected.
 	deadline *time.Timer
 	expired  bool
 	closed   bool
 }
 
-// router is one pod whose state is read.
+// router holds the connection status and the latest report of one router pod's state stream.
 type router struct {
 	target      Target
 	cancel      context.CancelFunc
@@ -87,7 +88,7 @@ func (c *cluster) startStream(t Target, last *report) {
 	})
 }
 
-// run keeps a stream open until ctx is done.
+// run reads the state stream of the router r, and reopens it when it breaks, until ctx is done.
 func (c *cluster) run(ctx context.Context, r *router, token string) {
 	options := c.watcher.options
 	log := options.Log.WithValues("cluster", c.name, "replica", r.target.Replica)

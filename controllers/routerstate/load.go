@@ -19,15 +19,15 @@ import (
 )
 
 const (
-	// loadIdle is how long the load of a cluster is read after it was last requested.
+	// loadIdle is how long the streams with a cluster's call counts stay open after these counts were last requested.
 	loadIdle = 5 * time.Minute
-	// loadSync is the interval at which load streams are opened and closed to match the Watcher's routers.
+	// loadSync is the interval at which the streams of call counts are opened to new routers and closed to removed routers.
 	loadSync = time.Second
 	// answeredFor is how long Load.Answered stays true after a call was answered.
 	answeredFor = 5 * time.Second
 )
 
-// Load is the load of a procedure, summed over all routers of a cluster.
+// Load counts the running and waiting calls of a procedure, summed over all routers of a cluster.
 type Load struct {
 	// Running is the number of calls that callees are working on, and Waiting the number of calls that wait for a callee. A
 	// call that a full queue refused counts as waiting for as long as it would have run; otherwise a short queue would hide
@@ -47,7 +47,7 @@ func (l *Load) add(other Load) {
 	l.Answered = l.Answered || other.Answered
 }
 
-// reportedLoad is one router's part of the load of a procedure.
+// reportedLoad holds the call counts that one router has reported for a procedure.
 type reportedLoad struct {
 	open Load
 	// answered is the router's total of answered calls, and lastAnswered is the time at which that total last grew.
@@ -89,7 +89,7 @@ func NewLoads(w *Watcher) *Loads {
 	return &Loads{watcher: w, clusters: map[types.NamespacedName]*clusterLoad{}}
 }
 
-// clusterLoad holds the load streams of one cluster's routers.
+// clusterLoad holds the streams on which the routers of one cluster report their call counts.
 type clusterLoad struct {
 	mu       sync.Mutex
 	used     time.Time
@@ -102,23 +102,26 @@ type clusterLoad struct {
 type loadStream struct {
 	target Target
 	cancel context.CancelFunc
-	// procedures is nil until the first line arrives. After the stream breaks, its values stay valid for Options.Grace.
+	// procedures maps each procedure to its call counts. It is nil until the router's first report arrives. After the stream
+	// breaks, the counts stay valid for Options.Grace.
 	procedures map[snapshot.ProcedureKey]reportedLoad
 	// services maps a procedure to the ID of its WampService. It omits procedures without a service or without any calls so
 	// far.
 	services map[snapshot.ProcedureKey]string
-	// err is the reason why the stream is broken, and brokenSince the time of the break. The next line clears err.
+	// err is the reason why the stream is broken, and brokenSince is the time of the break. err is cleared when the router's
+	// next report arrives.
 	err         error
 	brokenSince time.Time
 }
 
-// Load returns the load of a procedure, and a channel that is closed when it may have changed. It
-// returns an error while a router that serves clients has not reported its part.
+// Load returns the call counts of a procedure, and a channel that is closed when they may have changed. It returns an error
+// while any serving router has not reported its counts.
 func (l *Loads) Load(cluster types.NamespacedName, key snapshot.ProcedureKey) (Load, <-chan struct{}, error) {
 	return l.sum(cluster, func(s *loadStream) Load { return s.procedures[key].current() })
 }
 
-// ServiceLoad is like Load, for all procedures of the service with this v1alpha1.WampService.ID.
+// ServiceLoad returns the call counts of a WampService, summed over its procedures. id is its v1alpha1.WampService.ID. The
+// other results are as for Load.
 func (l *Loads) ServiceLoad(cluster types.NamespacedName, id string) (Load, <-chan struct{}, error) {
 	sum, changed, err := l.sum(cluster, func(s *loadStream) (load Load) {
 		for key, service := range s.services {
@@ -181,7 +184,7 @@ func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (
 	return sum, c.changed, nil
 }
 
-// cluster returns the load of a cluster. The first request opens the cluster's load streams.
+// cluster returns the call counts of the named cluster. The first call opens the streams on which its routers report them.
 func (l *Loads) cluster(name types.NamespacedName) *clusterLoad {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -293,7 +296,7 @@ func (c *clusterLoad) applyLine(s *loadStream, line *v1alpha1.RouterLoad) {
 	for _, p := range line.Procedures {
 		key := snapshot.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 		load := before[key]
-		// The total in a router's first line may stem from old calls, so it is only a baseline.
+		// The number of answered calls in a router's first report may stem from old calls, so it is only a baseline.
 		if before != nil && p.Answered > load.answered {
 			load.lastAnswered = time.Now()
 		}

@@ -12,8 +12,8 @@ import (
 // Service is the state of one WampService, merged from the reports of all routers.
 type Service = view.Service
 
-// Service returns a service of a cluster by its v1alpha1.WampService.ID. It reports false if the service has no
-// instance.
+// Service returns the state of a WampService, merged from the reports of the named cluster's routers. id is its
+// v1alpha1.WampService.ID. Service reports false if the service has no instance.
 func (w *Watcher) Service(name types.NamespacedName, id string) (Service, bool) {
 	c := w.cluster(name)
 	if c == nil {

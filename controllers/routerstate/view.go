@@ -48,10 +48,10 @@ type Replica struct {
 // Serving reports whether the router is ready, so that clients may be connected to it.
 func (r Replica) Serving() bool { return r.Believed && r.State != nil && r.State.Ready }
 
-// View is a cluster as its routers report it.
+// View holds the latest reported state of each router of a WampCluster, and whether the operator can reach any of them.
 type View struct {
 	Reachability Reachability
-	// Replicas by the names of their pods.
+	// Replicas maps the name of each router pod to the state of its router.
 	Replicas map[string]Replica
 
 	// Deprecated: Use Reachability.
@@ -77,8 +77,8 @@ type Change struct {
 	Cluster types.NamespacedName
 	// Replicas is true if an entry of View.Replicas was added, removed or changed.
 	Replicas bool
-	// All is true if every status of the cluster may be affected. That is the case after a change of Reachability, of
-	// View.IgnoresFailover or of View.MissingFeatures, and when the first router begins to serve or the last one stops.
+	// All is true if every status of the cluster may be affected. That is the case when the cluster's Reachability or the
+	// features that its routers support have changed, and when the first router begins to serve or the last one stops.
 	All bool
 	// Hashes identifies the snapshots that a router has begun or ceased to serve.
 	Hashes []string

@@ -126,7 +126,7 @@ func (w *Watcher) Forget(name types.NamespacedName) {
 	}
 }
 
-// View returns the routers of a cluster as they report themselves.
+// View returns the latest reported state of each router of the named cluster.
 func (w *Watcher) View(name types.NamespacedName) View {
 	if c := w.cluster(name); c != nil {
 		return c.view()
@@ -134,7 +134,8 @@ func (w *Watcher) View(name types.NamespacedName) View {
 	return View{Reachability: Unknown}
 }
 
-// Procedure returns a procedure of a cluster. It reports false if the procedure has no registration.
+// Procedure returns the callees and state of a procedure, merged from the reports of the named cluster's routers. It reports
+// false if the procedure has no registration.
 func (w *Watcher) Procedure(name types.NamespacedName, key snapshot.ProcedureKey) (Procedure, bool) {
 	if c := w.cluster(name); c != nil {
 		return c.procedure(key)

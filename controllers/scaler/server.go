@@ -183,7 +183,8 @@ func (s *Server) load(ctx context.Context, t trigger) (routerstate.Load, <-chan 
 	return load, changed, err
 }
 
-// awaitLoad is like load, but waits up to reportTimeout for routers that have not reported yet.
+// awaitLoad returns the open calls of the trigger's procedure or service. It waits up to reportTimeout for routers that have
+// not reported yet.
 func (s *Server) awaitLoad(ctx context.Context, t trigger) (routerstate.Load, error) {
 	return await(ctx, func() (routerstate.Load, <-chan struct{}, error) { return s.load(ctx, t) })
 }

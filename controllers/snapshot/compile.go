@@ -93,7 +93,8 @@ type Compiler struct {
 	documents map[types.UID]document
 }
 
-// Compile is CompileWithServices for a cluster without services.
+// Compile accepts or refuses each realm and procedure, and returns a snapshot of the accepted objects. Use
+// CompileWithServices if the cluster has WampServices.
 func (c *Compiler) Compile(info ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure) *Snapshot {
 	return c.CompileWithServices(info, realms, procedures, nil)
 }
@@ -178,8 +179,8 @@ func (c *compilation) addRealms(realms []v1alpha1.WampRealm) map[string]*v1alpha
 	return served
 }
 
-// newItem returns the item for object. If decision is a refusal, the item keeps it. Otherwise newItem validates and encodes
-// the object, which may still lead to a refusal.
+// newItem prepares object for the snapshot. decision is its Accepted condition so far. Unless that is already False, newItem
+// validates the object and encodes it as YAML, which may still make the condition False.
 func (c *compilation) newItem(object client.Object, kind, realm string, decision conditions.State, ungranted []string) *item {
 	o := &item{
 		document: document{generation: object.GetGeneration(), decision: decision},

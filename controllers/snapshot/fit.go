@@ -55,8 +55,9 @@ func (s *Snapshot) fitSecrets() {
 	}, fits)
 }
 
-// shedLargest is like shed, but refuses the largest objects first, and allows for objects that share Secrets or their
-// values. size must return an object's usage without the entries in counted, and add the object's entries to counted.
+// refuseLargest removes objects from the snapshot until fits accepts the rest. It starts with the largest objects of the
+// namespace with the highest usage. Secrets and values that objects share are charged only once: size must return an
+// object's usage without the entries in counted, and add the object's entries to counted.
 func (s *Snapshot) shedLargest(unit string, limit int, size func(o *item, counted map[valueRef]bool) int, fits func(kept []*item) bool) {
 	alone := map[*item]int{}
 	var smallestFirst []*item

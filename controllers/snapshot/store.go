@@ -28,7 +28,8 @@ type Store struct {
 // history holds the latest compiled snapshot and the recently published snapshots of one WampCluster.
 type history struct {
 	latest *Snapshot
-	// decided is the last time at which a compilation added or changed an object's Entry.
+	// entriesChangedAt is the last time at which compiling the snapshot gave a new or changed result for any realm,
+	// procedure or service.
 	decided time.Time
 	// published maps the hash of each recent snapshot to its contents. order lists these hashes, oldest first.
 	published map[string]contents
@@ -213,7 +214,8 @@ func (st *Store) Entry(cluster types.NamespacedName, key ObjectKey) (Entry, bool
 	return entry, found
 }
 
-// Decided returns the last time at which a compilation added or changed the Entry of any object of cluster.
+// Decided returns the last time at which compiling the cluster's snapshot gave a new or changed result for any realm,
+// procedure or service.
 func (st *Store) Decided(cluster types.NamespacedName) time.Time {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
@@ -223,8 +225,9 @@ func (st *Store) Decided(cluster types.NamespacedName) time.Time {
 	return time.Time{}
 }
 
-// Serves reports whether the snapshot with the given hash contains the object key in the version document, which is an
-// Entry.DocumentHash. It reports false for a hash that is not among the recently published snapshots.
+// Serves reports whether the snapshot with the given hash contains a certain version of an object. key names the object, and
+// document is the hash of that version (Entry.DocumentHash). Serves reports false if the snapshot is not among the recently
+// published ones.
 func (st *Store) Serves(cluster types.NamespacedName, hash string, key ObjectKey, document string) bool {
 	st.mu.RLock()
 	defer st.mu.RUnlock()

@@ -32,8 +32,8 @@ type labeledPod struct {
 	uncertain bool
 }
 
-// mayBeActive reports whether the pod may still run an active callee in one of the clusters in unknown, whose routers'
-// reports are unavailable.
+// mayBeActive reports whether the pod may still run an active callee that the operator cannot see. unknown is the set of
+// WampClusters whose routers' reports are unavailable.
 func (p labeledPod) mayBeActive(unknown map[types.NamespacedName]bool) bool {
 	if len(p.activeIn) == 0 {
 		return len(unknown) > 0
@@ -41,7 +41,8 @@ func (p labeledPod) mayBeActive(unknown map[types.NamespacedName]bool) bool {
 	return slices.ContainsFunc(p.activeIn, func(id session) bool { return unknown[id.cluster] })
 }
 
-// awaitsLookup reports whether the pod runs one of the active callees in delayed, whose pods have not been looked up yet.
+// awaitsLookup reports whether the pod runs an active callee that is listed in delayed. delayed holds the callees that have
+// not been matched to their pods yet.
 func (p labeledPod) awaitsLookup(delayed map[session]*callee) bool {
 	for id, c := range delayed {
 		if c.active && (slices.Contains(p.activeIn, id) || p.inherited != nil && c.runsIn(p.inherited)) {

@@ -105,8 +105,8 @@ func (g *ClosedGates) staysClosed(object *corev1.Pod) bool {
 	})
 }
 
-// report records a ReadinessGateClosed event for a pod, unless a recent event has the same note. unregistered is the note to
-// use if the gate's condition has no message. report returns the pod's latest event.
+// report records a ReadinessGateClosed event for a pod, unless a recent event has the same note. The note is the message of
+// the readiness gate's condition, or the text unregistered if there is no message. report returns the pod's latest event.
 func (g *ClosedGates) report(object *corev1.Pod, unregistered string) report {
 	next := report{note: gateOf(object).Message, at: g.Pods.Now()}
 	if next.note == "" {

@@ -57,7 +57,8 @@ type namespaceState struct {
 	// The remaining fields need no mutex. Only Reconcile uses them, and it never runs concurrently for one namespace.
 
 	lookups map[session]*lookup
-	// requests limits the rate of all pod lookups in the namespace, and repeats the rate of retried lookups.
+	// requests limits the rate of all pod lookups in the namespace. retries is a further limit for the lookups that are
+	// retried.
 	requests, repeats *rate.Limiter
 	// releases caches the workload and creation time of each ReplicaSet or ControllerRevision that has a callee pod.
 	releases map[revision]release

@@ -49,8 +49,9 @@ type declarations struct {
 	// unknown is the set of WampClusters whose callees are not fully known, for example because their routers are
 	// unreachable.
 	unknown map[types.NamespacedName]bool
-	// optional is the set of WampProcedures and WampServices for which a new pod need not register, even if older pods have.
-	// They have only optional procedures, allow only one callee, or have more callees than the routers report.
+	// optional is the set of WampProcedures and WampServices for which a new pod need not register to become ready, even if
+	// older pods have registered. Each of these objects has only optional procedures, allows only one callee, or has more
+	// callees than the routers report.
 	optional map[snapshot.ObjectKey]bool
 	// delayed holds the callees whose first pod lookup was postponed by a rate limit or an error. It is set after the
 	// lookups.
@@ -109,7 +110,8 @@ func (r *Reconciler) addProcedure(ctx context.Context, all *declarations, proced
 	entry, _ := r.Resolver.Snapshots.Entry(cluster, key)
 	active := live.Active()
 	if entry.Service != "" {
-		active = nil // the WampService's active instance counts instead, even if it lacks this procedure
+		// A pod is labeled as active only if it runs the WampService's active instance, even if that lacks this procedure.
+		active = nil
 	}
 	// A procedure that belongs to a WampService is checked as a part of that service, so it is optional here.
 	all.optional[key] = entry.Service != "" || live.Invoke == v1alpha1.InvokeSingle || len(live.Callees) >= v1alpha1.MaxRouterCallees
@@ -146,8 +148,8 @@ func (r *Reconciler) addService(ctx context.Context, all *declarations, object *
 // isReported reports whether a WampProcedure or WampService is accepted, and the routers' reports of its callees are
 // available. If it may have unknown callees, its cluster is added to all.unknown.
 func (r *Reconciler) isReported(ctx context.Context, all *declarations, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (bool, error) {
-	// Accept any generation, because routers serve the earlier one until an edit is compiled. If the object were skipped
-	// meanwhile, readiness gates would open for pods that lack its procedures.
+	// Accept any generation of the object, because routers serve the previous generation until an edit has been compiled
+	// into the snapshot. If the object were skipped meanwhile, pods that lack its procedures would become ready.
 	anyGeneration := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: object.GetNamespace(), UID: object.GetUID()}}
 	facts, known, err := r.Resolver.Resolve(ctx, anyGeneration, key, ref)
 	switch {

@@ -52,8 +52,8 @@ func (r *Reconciler) openGates(ctx context.Context, namespace string, state *nam
 	if err != nil {
 		return 0, err
 	}
-	// Handle older releases first, and within a release the pods with the most procedures. Once a pod's gate is open, the
-	// pods of the same and of later releases are compared with it.
+	// Handle older releases first, and within a release the pods with the most procedures. The order matters: once a pod has
+	// passed its readiness gate, its procedures are expected from the pods of the same and of later releases.
 	slices.SortStableFunc(closed, func(a, b *gatedPod) int {
 		return cmp.Or(a.release.created.Compare(b.release.created), cmp.Compare(b.procedures, a.procedures))
 	})

@@ -252,7 +252,9 @@ type gatedPod struct {
 	*pod
 	// activeIn lists the pod's sessions that are active callees.
 	activeIn []session
-	// declarations, procedures and missingListed combine the fields of the same names from all callees in the pod.
+	// These fields summarize all callees in the pod. declarations is the set of WampProcedures and WampServices that they
+	// serve, and procedures is the number of their registrations. missingListed holds the procedures that a WampService
+	// requires and that are not registered.
 	declarations  map[snapshot.ObjectKey]bool
 	procedures    int
 	missingListed missingProcedures
@@ -275,7 +277,8 @@ func podsOf(state *namespaceState, callees map[session]*callee) []*gatedPod {
 			gated = &gatedPod{pod: l.pod, declarations: map[snapshot.ObjectKey]bool{}}
 			byUID[l.pod.uid] = gated
 		}
-		// All sessions of a pod share one pod record. Its gate is True if the lookup of any session has seen it True.
+		// All sessions of a pod share one pod struct. Treat the readiness gate as True if the pod lookup for any session has
+		// seen it True.
 		if l.pod.gate == corev1.ConditionTrue {
 			gated.gate = corev1.ConditionTrue
 		}

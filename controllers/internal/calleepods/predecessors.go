@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// service is a WampService with its instances.
+// service holds the name and spec.traffic of a WampService, and the instances that routers report for it.
 type service struct {
 	name        string
 	traffic     []v1alpha1.TrafficShare
@@ -33,8 +33,9 @@ func (s *service) missingIn(p *gatedPod) (found missingProcedures, laterOnly boo
 	}
 	ready := filter(s.instances, func(i instance) bool {
 		other := i.callee.gatedPod
-		// A pod of another revision that only waits for rollbackPause also counts as ready. Otherwise a release that lacks
-		// procedures would get its gate opened while the last old pod is being recreated.
+		// Also compare p with a pod of another revision whose readiness gate is about to open, and only waits for a delay to
+		// expire. That pod may be the last one of the old release, and have just been recreated. If it were skipped, p could
+		// become ready although it lacks procedures of the old release.
 		return other == nil || other.gate == corev1.ConditionTrue || other.opening && !p.sharesRevision(other) && other != p
 	})
 	siblings := filter(ready, func(i instance) bool { return i.callee.gatedPod != nil && p.sharesRevision(i.callee.gatedPod) })
@@ -57,8 +58,9 @@ func (s *service) missingIn(p *gatedPod) (found missingProcedures, laterOnly boo
 	return found, false
 }
 
-// predecessors returns the ready instances with which p is compared if it is the first pod of its revision. It prefers
-// instances of p's own workload, because p's rollout will remove them.
+// predecessors returns the ready instances whose procedures the pod p must also register, if p is the first pod of its
+// revision. It skips canaries, drained instances and later releases. It prefers instances of p's own workload, because p's
+// rollout will remove them.
 func (s *service) predecessors(p *gatedPod, ready []instance) []instance {
 	largest := int32(0)
 	for _, i := range ready {
@@ -89,9 +91,11 @@ func (s *service) shareOf(i instance) int32 {
 	return rest
 }
 
-// compare returns the procedures that other has registered and i has not. Routers before 0.6.0 do not report such pairwise
-// comparisons. Without one, compare returns the procedures that i lacks relative to all instances that receive calls. If
-// other is a sibling, a pod of the same revision, it is then enough that i lacks no more procedures than other.
+// compare returns the procedures that the instance other has registered and the instance i has not.
+//
+// Routers before 0.6.0 do not report such pairwise comparisons. Without one, compare returns the procedures that i lacks
+// relative to all instances that receive calls. In that case, if sibling is true (both pods have the same revision), the
+// result is empty unless i lacks more procedures than other does.
 func (s *service) compare(i, other instance, sibling bool) missingProcedures {
 	if i.ProcedureSet != "" && i.ProcedureSet == other.ProcedureSet {
 		return missingProcedures{}

@@ -83,7 +83,8 @@ func gateObstacle(p *gatedPod, all []*gatedPod, declared declarations, now time.
 		rollback = false
 	}
 	absent := absentDeclarations(p, earlier, declared.optional)
-	if len(absent) > 0 && p.revision.kind == kindReplicaSet { // pods of a StatefulSet or DaemonSet may be shards
+	// Pods of a StatefulSet or DaemonSet are exempt, because they may be shards that serve different procedures.
+	if len(absent) > 0 && p.revision.kind == kindReplicaSet {
 		return fmt.Sprintf("The callee has not registered for %s %s, which the ready pods of its Deployment serve (%d such declarations). "+
 			"If this release drops it on purpose, delete it, or set optional: true in all entries of its spec.procedures.",
 			absent[0].Kind, absent[0].Name, len(absent)), 0
@@ -112,8 +113,9 @@ func gateObstacle(p *gatedPod, all []*gatedPod, declared declarations, now time.
 	return "", 0
 }
 
-// lacksDelayedDeclaration reports whether a callee with a pending pod lookup could be an older pod that serves more than p.
-// Such a callee shares a WampProcedure or WampService with p, and also serves a required one that p lacks.
+// lacksDelayedDeclaration reports whether p may be replacing a pod that serves more than p and has not been identified yet.
+// It checks the callees whose pod lookup is pending. It reports true if one of them shares a WampProcedure or WampService
+// with p, and also serves a required one for which p has not registered.
 func (p *gatedPod) lacksDelayedDeclaration(declared declarations) bool {
 	shared := func(key snapshot.ObjectKey) bool { return p.declarations[key] }
 	lacked := func(key snapshot.ObjectKey) bool { return !p.declarations[key] && !declared.optional[key] }

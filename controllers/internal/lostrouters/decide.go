@@ -17,7 +17,8 @@ type plan struct {
 	// lost are the pods to remove from the Service, and returned are the pods to add again.
 	lost     []*corev1.Pod
 	returned []*corev1.Pod
-	// settled are the pods from which to remove conditionMarked, because all routers in the Service are reachable again.
+	// unmark are the pods from which to remove the condition that records their earlier unreachability, because all routers
+	// in the Service are reachable again.
 	settled []*corev1.Pod
 }
 

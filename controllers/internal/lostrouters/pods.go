@@ -84,7 +84,7 @@ func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodConditi
 }
 
 // markLost removes the pods p.lost from the Service by setting their Ready condition to False. It fails with a conflict if
-// p.witness or a lost pod has changed since it was read.
+// one of them, or the pod that is to stay in the Service (p.witness), has changed since it was read.
 func markLost(ctx context.Context, c client.Client, p plan) error {
 	witness := p.witness.DeepCopy()
 	metav1.SetMetaDataAnnotation(&witness.ObjectMeta, annotationWitness, p.lost[0].Name+"@"+p.lost[0].ResourceVersion)

@@ -31,10 +31,11 @@ type Risk struct {
 	// tells the user what to do.
 	Move     *corev1.Pod
 	Obstacle string
-	// Targets are the nodes on which the replacement for Move would reduce the risk. FindRoom checks whether it fits on one
-	// of them.
+	// Targets are the nodes on which the replacement for the evicted pod (Move) would spread the routers better. FindRoom
+	// checks whether it fits on one of them.
 	Targets []*corev1.Node
-	// excess is the number of routers above the tolerated number, summed over all nodes and zones.
+	// excess is how many more routers a node or zone has than the cluster can lose without losing its majority, summed over
+	// all nodes and zones.
 	excess int
 }
 

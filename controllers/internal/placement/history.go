@@ -12,29 +12,32 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Annotation is the StatefulSet annotation that stores the History of placement repairs, so that a restart of the operator
-// does not reset their back-off.
+// Annotation is the StatefulSet annotation that stores the History of evictions that were meant to spread the routers
+// better. A restart of the operator therefore does not reset the back-off between these evictions.
 const Annotation = "wamp-operator.io/placement-repairs"
 
 const (
 	// MaxRepairs is how many routers the operator evicts to improve their placement before it gives up until the History
 	// expires.
 	MaxRepairs = 6
-	// firstBackoff is the pause after the first placement repair. It doubles with each further repair.
+	// firstBackoff is the pause after the first eviction that moves a router to another node or zone. It doubles with each
+	// further eviction.
 	firstBackoff = 30 * time.Second
-	// expiry is how long after the last repair the History is dropped, provided that the routers are well spread. A
-	// successful repair alone does not reset the History, because a node autoscaler may undo each repair.
+	// expiry is how long after the last eviction of a router the History is dropped, provided that the routers are well
+	// spread. A successful move alone does not reset the History, because a node autoscaler may undo each move.
 	expiry = time.Hour
 )
 
 // History records a WampCluster's recent placement repairs, which are evictions that move a router to another node or zone.
 type History struct {
 	Repairs int `json:"repairs"`
-	// Last is when the last placement repair began, and Pod is the UID of the pod that it evicts.
+	// Last is when the operator last began to move a router to another node or zone, and Pod is the UID of the pod that it
+	// evicts for that.
 	Last time.Time `json:"last"`
 	Pod  types.UID `json:"pod"`
-	// Targets and Excess are the Fingerprint and the excess routers of the Risk that the last repair addressed. Both are
-	// cleared once the routers are well spread.
+	// Targets and Excess describe the situation before the last eviction, to detect that it did not help. Targets is a hash
+	// of the nodes to which the router was meant to move (Risk.Fingerprint). Excess is how many routers too many the crowded
+	// nodes and zones had. Both are cleared once the routers are well spread.
 	Targets string `json:"targets,omitempty"`
 	Excess  int    `json:"excess,omitempty"`
 }
@@ -56,8 +59,8 @@ func (h History) LastRepairFailed(risk *Risk) bool {
 	return h.Pod != risk.Move.UID && h.Targets == risk.Fingerprint() && risk.excess >= h.Excess
 }
 
-// Succeeded returns the History to store once the routers are well spread. It clears Targets and Excess, and keeps the
-// back-off.
+// Succeeded returns the History to store once the routers are well spread. It forgets the situation before the last
+// eviction, but keeps the back-off between evictions.
 func (h History) Succeeded() History {
 	return History{Repairs: h.Repairs, Last: h.Last, Pod: h.Pod}
 }
@@ -72,8 +75,8 @@ func ParseHistory(annotations map[string]string) History {
 	return history
 }
 
-// Next returns the earliest time at which pod may be evicted for a repair. It reports false after MaxRepairs. If the last
-// repair was for the same pod, its eviction was refused, and may be retried at once.
+// Next returns the earliest time at which pod may be evicted to spread the routers better. It reports false after MaxRepairs
+// evictions. If the last attempt was for the same pod, that eviction was refused, and may be retried at once.
 func (h History) Next(pod types.UID) (time.Time, bool) {
 	switch {
 	case h.Repairs == 0 || h.Pod == pod:
@@ -92,8 +95,8 @@ func (h History) With(risk *Risk, now time.Time) History {
 	return History{Repairs: h.Repairs + 1, Last: now.UTC().Truncate(time.Second), Pod: risk.Move.UID, Targets: risk.Fingerprint(), Excess: risk.excess}
 }
 
-// Expired reports whether the last repair is old enough for the History to be dropped. The caller checks that the routers
-// are well spread.
+// Expired reports whether the last eviction of a router is old enough for the History to be dropped. The caller checks that
+// the routers are well spread.
 func (h History) Expired(now time.Time) bool {
 	return h.Repairs > 0 && now.Sub(h.Last) >= expiry
 }

@@ -69,7 +69,7 @@ func (m move) improves(level Level, node *corev1.Node) bool {
 	return !hasZone || inZone[zone] < m.tolerated || inZone[zone] <= inZone[m.nodes[m.pod.Spec.NodeName].Labels[corev1.LabelTopologyZone]]
 }
 
-// onNode returns the number of other routers on a node.
+// onNode returns the number of routers on node, not counting the pod to be evicted.
 func (m move) onNode(node *corev1.Node) (routers int) {
 	for _, other := range m.others {
 		if other.Spec.NodeName == node.Name {
@@ -79,7 +79,7 @@ func (m move) onNode(node *corev1.Node) (routers int) {
 	return routers
 }
 
-// byLabel returns the number of other routers for each value of a node label.
+// byLabel maps each value of the node label key to the number of routers on such nodes, not counting the pod to be evicted.
 func (m move) byLabel(key string) map[string]int {
 	routers := map[string]int{}
 	for _, other := range m.others {

@@ -164,7 +164,7 @@ func (g *Gate) List(ctx context.Context, namespace string) ([]v1alpha1.WampServi
 	return list.Items, nil
 }
 
-// OfCluster is like List, for the WampServices that refer to a WampCluster.
+// OfCluster returns the WampServices that refer to cluster. They share memory with the cache, and must not be modified.
 func (g *Gate) OfCluster(ctx context.Context, cluster types.NamespacedName) ([]v1alpha1.WampService, error) {
 	all, err := g.List(ctx, "")
 	var found []v1alpha1.WampService

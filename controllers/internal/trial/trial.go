@@ -24,18 +24,22 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Annotation is the StatefulSet annotation that stores the Record of tried images as JSON.
+// Annotation is the StatefulSet annotation that stores, as JSON, which router images have worked in the WampCluster and
+// which one it is testing; see Record.
 const Annotation = "wamp-operator.io/images"
 
-// maxServed is the most images that Record.Served keeps. It equals the number of revisions that Helm keeps for rollbacks.
+// maxServed is how many working router images a Record remembers. It equals the number of revisions that Helm keeps for
+// rollbacks.
 const maxServed = 10
 
-// Record lists the images that have worked in one WampCluster, and the image that is on trial there. It uses the image names
-// that the operator applied, because admission webhooks may rewrite the names in templates and pods.
+// Record lists the router images that have worked in one WampCluster, and the new default image that the WampCluster is
+// testing as a canary for the others. It uses the image names that the operator applied, because admission webhooks may
+// rewrite the names in templates and pods.
 type Record struct {
 	// Served are the images with which a router has become ready, the latest one last.
 	Served []string `json:"served,omitempty"`
-	// Trying is the image on trial, or "". Since is when a ready router was stopped to try that image.
+	// Trying is the new router image that this WampCluster is testing as a canary, or "". Since is when a ready router was
+	// stopped for that test.
 	Trying string    `json:"trying,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
 }
@@ -50,7 +54,8 @@ func Parse(annotations map[string]string) Record {
 	return record
 }
 
-// WithServed returns the record after a router has become ready with image. It adds image to Served, and ends its trial.
+// WithServed returns the record after a router has become ready with image. It adds image to r.Served, the list of images
+// that are known to work. If image was being tested as a canary, that test ends.
 func (r Record) WithServed(image string) Record {
 	if !slices.Contains(r.Served, image) {
 		kept := r.Served[max(0, len(r.Served)+1-maxServed):]
@@ -62,32 +67,34 @@ func (r Record) WithServed(image string) Record {
 	return r
 }
 
-// State is the progress of an image trial in one WampCluster.
+// State is the progress of a WampCluster's canary test of a new default router image.
 type State int
 
-// The states of an image trial.
+// The states of the canary test of a router image.
 const (
-	// None means that the WampCluster has not tried the image, or that its trial was inconclusive and another WampCluster
-	// may try.
+	// None means that the WampCluster has not tested the new router image, or that its test was inconclusive and another
+	// WampCluster may try.
 	None State = iota
 	Running
 	Failed
 )
 
-// Cluster is the state of the default image's trial in one WampCluster.
+// Cluster describes whether one WampCluster is testing the new default router image as a canary, has failed with it, or
+// could test it.
 type Cluster struct {
 	Name  types.NamespacedName
 	State State
-	// Failure describes why the trial has failed. It is set only if State is Failed.
+	// Failure describes why the new router image did not work in this WampCluster. It is set only if State is Failed.
 	Failure string
-	// Candidate is true if the WampCluster could try the image: it has not tried it yet, can spare a router, and nothing
-	// blocks its rollout.
+	// Candidate is true if the WampCluster could be the canary for the new router image: it has not tried the image yet, can
+	// spare a router, and nothing blocks its rollout.
 	Candidate bool
 }
 
-// Awaited returns the entry of others whose running or failed trial a WampCluster must wait for, or nil if it may start its
-// own trial. If deferToCandidates is true, it also waits for an entry with Candidate set. The result does not depend on the
-// order of others.
+// Awaited returns the WampCluster in others for which the caller must wait before it uses a new router image: one that is
+// testing the image as a canary, or has failed with it. If deferToCandidates is true, a WampCluster that could become the
+// canary qualifies too. Awaited returns nil if the caller may test the image itself. The result does not depend on the order
+// of others.
 func Awaited(others []Cluster, deferToCandidates bool) *Cluster {
 	var awaited *Cluster
 	for i := range others {

@@ -10,8 +10,8 @@ import (
 
 // Attempt holds the inputs of one log-in: the details of the client's HELLO, its connection, and callbacks into the router.
 type Attempt struct {
-	// Methods are the client's methods (HELLO.Details.authmethods) in the order of its preference.
-	// None means anonymous.
+	// Methods are the authentication methods that the client offers (HELLO.Details.authmethods), in the order of its
+	// preference. An empty list means anonymous.
 	Methods []string
 	// AuthID is the name that the client claims, and Extra its HELLO.Details.authextra.
 	AuthID string
@@ -27,7 +27,7 @@ type Attempt struct {
 	Connection *transport.Info
 	// AnyOrigin reports whether pages of every web site may connect.
 	AnyOrigin bool
-	// Origins are the allowed origins.
+	// Origins lists the origins of the web pages that may connect.
 	Origins []string
 	// OnCookie is called with the value of a session cookie before an authenticator is asked about it. It may be nil.
 	OnCookie func(value string)
@@ -37,7 +37,7 @@ type Attempt struct {
 	Transport func() map[string]any
 	// Challenge sends a CHALLENGE, at most once. Admit returns its errors unchanged.
 	Challenge func(method string, extra map[string]any) (signature string, answer map[string]any, err error)
-	// Caller calls authenticators.
+	// Caller makes the WAMP calls to authenticators, which are application procedures that verify log-ins.
 	Caller Caller
 	// AuthenticatorWait is how long the client waits for an authenticator that is not registered.
 	AuthenticatorWait time.Duration
@@ -67,7 +67,8 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	if r.leavesToTenants(methods[:min(len(methods), maxMethods)], a) {
 		return r.tenants.Admit(ctx, a)
 	}
-	// Build the decoy for known names too, so that timing does not reveal which names exist.
+	// Build the fake principal that unknown names are challenged with even if the name is known, so that timing does not
+	// reveal which names exist.
 	plain := r.decoy(a.name(), "")
 	open, missing := "", ""
 	for _, method := range methods[:min(len(methods), maxMethods)] {
@@ -126,7 +127,7 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	return r.prove(open, a, r.decoy(a.name(), open))
 }
 
-// maxMethods is how many of a client's methods are considered.
+// maxMethods is how many of the authentication methods in a client's HELLO are considered.
 const maxMethods = 16
 
 // prove challenges the client by method to prove that it is the principal p, and returns the resulting identity.

@@ -115,8 +115,8 @@ type verdict struct {
 	role   *Role
 	authID string
 	extra  map[string]any
-	// attributes holds the values of the answer's fields that attributeFields names. The realm that the client joins
-	// declares attributeFields.
+	// attributes holds the facts about the client, such as its tenant, that were read from the authenticator's answer.
+	// attributeFields maps each attribute to its field in that answer, as declared by the realm that the client joins.
 	attributes      *attributes.Set
 	attributeFields map[string]string
 	storedCredentials
@@ -194,7 +194,7 @@ const (
 	retryPerClient = 100 * time.Microsecond
 )
 
-// callWithPermit waits for a permit from Attempt.AwaitTurn, and then calls the authenticator.
+// callWithPermit waits until the limit on concurrent calls of the authenticator allows another call, and then makes it.
 func (by *authenticator) callWithPermit(ctx context.Context, a *Attempt, args []any) (answer []any, kwargs map[string]any, err error) {
 	end := func(bool) {}
 	if a.AwaitTurn != nil {

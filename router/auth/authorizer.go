@@ -40,8 +40,9 @@ func (r *Realm) Authorizers(yield func(Authorizer) bool) {
 // HasAuthorizer reports whether the role has an authorizer. A nil Role has none.
 func (r *Role) HasAuthorizer() bool { return r != nil && r.authorizer != nil }
 
-// Asks returns the authorizer to ask about a URI or pattern. It returns nil if the role has no authorizer, or if a
-// permission matches any URI of the pattern. Permissions then decide on the whole pattern.
+// Asks returns the authorizer procedure that must decide on a request for a URI or pattern. It returns nil if the role has
+// no authorizer, or if one of the role's permissions matches any URI of the pattern. The permissions then decide on the
+// whole pattern.
 func (r *Role) Asks(match wamp.Match, uri string) *Authorizer {
 	if r == nil || r.authorizer == nil || r.anyPermissionMatches(match, uri) {
 		return nil

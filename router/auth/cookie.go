@@ -139,8 +139,9 @@ func withoutCookie(request http.Header, name string) string {
 	return strings.ToValidUTF8(strings.Join(others, "; "), "?")
 }
 
-// evadesCookieRules reports whether an authenticator may have relied on a cookie that its selected realm would not accept.
-// asked is the authenticator's declaration in the requested realm, and selected its declaration in the selected realm.
+// evadesCookieRules reports whether an authenticator that sends the client to another realm may have relied on a session
+// cookie that the other realm would not accept. asked is the authenticator's declaration in the realm that the client
+// requested, and selected is its declaration in the other realm.
 func (a *Attempt) evadesCookieRules(asked, selected *authenticator) bool {
 	return asked.cookie != selected.cookie && (a.byCookie || a.cookie(selected.cookie) != "" && !a.trustsSessionCookies())
 }

@@ -32,7 +32,7 @@ func (k *craKey) hmacKey() []byte {
 	return []byte(key)
 }
 
-// Derived reports whether a secret can be a key of keyLength bytes from DeriveCRA.
+// Derived reports whether secret has the form of a derived WAMP-CRA key: keyLength bytes in base64, as DeriveCRA returns.
 func Derived(secret string, keyLength int) bool {
 	key, err := base64.StdEncoding.DecodeString(secret)
 	return err == nil && len(key) == keyLength

@@ -35,8 +35,9 @@ func (v *verdict) vouchesForName(a *Attempt, method string) bool {
 // It returns r itself, which grants none of them, if r is nil or declares none, or if authID is not one plain URI component.
 func (r *Role) WithAuthID(authID string) *Role { return r.ForClient(authID, nil) }
 
-// ForClient is WithAuthID for a client with attributes, which may be nil. The result also grants the permissions with
-// {attribute:NAME}, if the value of that attribute is one plain URI component.
+// ForClient returns the role with the placeholders in its permissions replaced for one client: {authid} by authID, and
+// {attribute:NAME} by the value in attributes, which may be nil. A permission grants nothing if its value is not one plain
+// URI component.
 func (r *Role) ForClient(authID string, attributes ownuris.Attributes) *Role {
 	if r == nil || len(r.templated) == 0 {
 		return r
@@ -60,7 +61,8 @@ func (r *Role) ForClient(authID string, attributes ownuris.Attributes) *Role {
 	return role
 }
 
-// expand returns a copy of r with its placeholders replaced. Permissions that need an empty authID or value are left out.
+// expand returns a copy of r in whose permissions {authid} is replaced by authID, and {attribute:NAME} by value. It leaves
+// out a permission if the replacement for one of its placeholders is empty.
 func (r *Role) expand(authID, value string) *Role {
 	role := *r
 	role.templated = nil

@@ -45,7 +45,8 @@ const (
 	// undecided means that no permission refuses the action, but none covers all URIs of the pattern.
 	undecided patternDecision = iota
 	allowed
-	refused // for at least one URI of the pattern
+	// refused means that the action is denied for at least one URI of the pattern.
+	refused
 )
 
 // decide returns the decision of one permission on a pattern, after all more specific permissions have left it undecided.

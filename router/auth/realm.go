@@ -19,8 +19,8 @@ type Realm struct {
 	roles      map[string]*Role
 	anonymous  *Role // nil when anonymous clients are not admitted
 	principals map[string]*principal
-	// order lists the principals in the order of their declaration; decoys pick their template from it. byKey maps
-	// cryptosign public keys to principals.
+	// order lists the principals in the order of their declaration. The fake principal for an unknown name imitates one of
+	// them. byKey maps cryptosign public keys to principals.
 	order []*principal
 	byKey map[string]*principal
 	// ofTenant is true if the WampRealm is in another namespace than its WampCluster.
@@ -33,8 +33,9 @@ type Realm struct {
 	keyRealms []*Realm
 	tenants   *Realm
 	// warn logs a warning about an unsafe configuration. It may be nil. See Options.Warn.
-	warn   func(message string)
-	warned *sync.Map // the authids that warn was already called for
+	warn func(message string)
+	// warned is the set of authids about which a warning has already been logged.
+	warned *sync.Map
 	// offered is the set of authentication methods that at least one client can use.
 	offered map[string]bool
 	tokens  tokens
@@ -77,8 +78,8 @@ type Options struct {
 // Compile compiles a validated WampRealm without Secrets into its access rules.
 func Compile(r *v1alpha1.WampRealm) *Realm { return CompileWith(r, Options{}) }
 
-// CompileWith compiles a validated WampRealm into its access rules. Principals that cannot be used
-// are in Problems; everything else is served.
+// CompileWith compiles a validated WampRealm into its access rules. An unusable principal does not affect the rest of the
+// realm, and is reported by Realm.Problems.
 func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 	realm := &Realm{
 		name: r.Spec.Realm, crossbar: r.Spec.Dialect == v1alpha1.DialectCrossbar, http: r.Spec.HTTP != nil, roles: make(map[string]*Role, len(r.Spec.Roles)),
@@ -200,9 +201,9 @@ func (r *Realm) Echoes(id Identity) bool {
 	return r.Crossbar() && id.Provider == static && (id.Method == Anonymous || id.Method == Ticket)
 }
 
-// StillAdmits reports whether a session would be admitted again with its role: its method, its
-// principal, the role, the attributes, and the client's key or certificate are still declared. A new
-// secret does not end sessions.
+// StillAdmits reports whether an existing session may stay under the rules r. It may if its authentication method, its
+// principal, its role, its attributes, and the client's key or certificate are still declared. A changed secret does not end
+// sessions.
 func (r *Realm) StillAdmits(id Identity) bool {
 	if r == nil || id.Role == nil || r.roles[id.Role.Name] == nil {
 		return false

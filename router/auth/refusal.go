@@ -37,8 +37,7 @@ func denied() error {
 	return &Refusal{URI: wamp.ErrAuthenticationDenied, Message: "these credentials are not accepted", Denied: true}
 }
 
-// failed returns the refusal when the router cannot decide, or when the client's request is
-// invalid.
+// failed returns the refusal for a log-in that the router cannot verify, or whose request is invalid.
 func failed(cause error, format string, args ...any) error {
 	return &Refusal{URI: wamp.ErrAuthenticationFailed, Message: fmt.Sprintf(format, args...), Cause: cause}
 }

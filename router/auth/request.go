@@ -8,8 +8,8 @@ import (
 
 // This file authenticates HTTP requests, which carry their credentials and cannot be challenged.
 
-// AdmitAnonymous is like Admit, for an HTTP request without credentials. It has a fast path for realms that admit anonymous
-// clients.
+// AdmitAnonymous returns the identity for an HTTP request without credentials, or the reason why it is refused. It is faster
+// than Admit for realms that admit anonymous clients.
 func (r *Realm) AdmitAnonymous(ctx context.Context, a *Attempt) (Identity, error) {
 	byCookie, _ := r.sessionCookie(a)
 	if r.anonymous != nil && byCookie == nil && len(a.Methods) == 1 && !r.tokens.enabled() { // a token may be in a cookie

@@ -34,7 +34,8 @@ type Role struct {
 	// such permissions.
 	unfilled *unfilled
 
-	// registrable is this role without its permissions on wamp.* URIs, or nil if it has none. See withRegistrable.
+	// registrable is this role without its permissions on wamp.* URIs, or nil if it has none. Registrations of patterns are
+	// checked against it.
 	registrable *Role
 }
 
@@ -46,7 +47,7 @@ type prefixPermission struct {
 type wildcardPermission struct {
 	uri        string
 	components []string // "" matches any component
-	head       int      // literal components before the first ""
+	head       int      // number of components before the first wildcard
 	literal    int      // total number of literal components
 	allow      Action
 }

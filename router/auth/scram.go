@@ -36,8 +36,8 @@ func (a *Attempt) nonce() string {
 	return text
 }
 
-// proveSCRAM follows the WAMP advanced profile, "Salted Challenge Response Authentication". extra
-// is for WELCOME: it proves to the client that the router has its keys.
+// proveSCRAM challenges the client, and reports whether it has p's password. extra is for WELCOME: it proves to the client
+// that the router has its keys. See the WAMP advanced profile, "Salted Challenge Response Authentication".
 func proveSCRAM(a *Attempt, p *principal) (ok bool, extra map[string]any, err error) {
 	keys, method := p.scram, p.scram.method()
 	binding, data, err := a.binding()
@@ -61,8 +61,8 @@ func proveSCRAM(a *Attempt, p *principal) (ok bool, extra map[string]any, err er
 	return ok && answersBinding(answer, both, binding, data), map[string]any{"verifier": verifier}, nil
 }
 
-// scramMessage returns the AuthMessage of RFC 5802, section 3. The old variant does not escape
-// names and has no channel binding.
+// scramMessage returns the AuthMessage of RFC 5802, section 3. The variant of SCRAM in Crossbar.io (oldSCRAM) does not
+// escape names and has no channel binding.
 func scramMessage(method, authID, clientNonce, nonce string, keys *scramKeys, binding []byte) string {
 	bound := base64.StdEncoding.EncodeToString(binding)
 	if method == oldSCRAM {

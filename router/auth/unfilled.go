@@ -54,8 +54,9 @@ func (r *Role) UnfilledAttribute() string {
 	return r.unfilled.attribute
 }
 
-// AttributeValues returns the values of UnfilledAttribute with which a permission could match uri, or some URIs of a
-// pattern. If the pattern allows any value in a component, one sample value represents them all. r may be nil.
+// AttributeValues returns the values for the role's unexpanded {attribute:NAME} placeholder with which a permission could
+// match uri, or some URIs of a pattern. If the pattern allows any value in a component, one sample value represents them
+// all. r may be nil.
 func (r *Role) AttributeValues(match wamp.Match, uri string) []string {
 	if r == nil {
 		return nil

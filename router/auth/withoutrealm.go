@@ -30,7 +30,9 @@ func WithoutRealm(realms []*Realm) *Realm {
 		return nil
 	}
 	merged.tenants = tenants
-	if len(merged.authenticators) == 0 { // the dialect also selects the details that authenticators get
+	// Adopt the dialect of the tenants' realms only if merged has no authenticators, because the dialect also selects the
+	// details that authenticators receive.
+	if len(merged.authenticators) == 0 {
 		merged.crossbar = tenants.crossbar
 	}
 	return merged

@@ -12,7 +12,7 @@ import (
 // errRevoked is the cause with which a request is canceled when its sender loses access to the realm.
 var errRevoked = errors.New("the realm no longer admits the sender of this request")
 
-// errStopped is the error for a call that is still open when the drain times out.
+// errStopped is the error for a call that is still open when a stopping router gives up waiting for it.
 var errStopped = errors.New("the router stopped before the callee answered")
 
 // admitted is the set of a realm's HTTP requests that are authenticated and have not ended.
@@ -51,7 +51,7 @@ func (q *request) recheck() {
 	}
 }
 
-// Evict ends the streams and CloudEvents batches whose sessions v selects.
+// Evict ends the open streams and CloudEvents batches of the clients that match the filter v.
 func (r *Realm) Evict(v broker.Eviction) {
 	for _, q := range r.admitted.all() {
 		if q.longLived && v.Selects(q.session) {

@@ -24,8 +24,8 @@ const (
 	maxGrowth = 3
 )
 
-// writeASCII is like write, but replaces non-ASCII characters with JSON escapes. text must consist of whole server-sent
-// events, with such characters only inside JSON strings.
+// writeASCII writes text with JSON escapes in place of non-ASCII characters, and reports whether all was written. text must
+// consist of whole server-sent events, with such characters only inside JSON strings.
 func (o *output) writeASCII(ctx context.Context, text []byte) bool {
 	if isASCII(text) {
 		return o.write(ctx, text)

@@ -65,9 +65,9 @@ func (c *Credentials) checkSigned(rules *auth.Realm, scheme v1alpha1.SignatureSc
 	})
 }
 
-// ambiguous reports whether a webhook's signature could have been made for another purpose. The sender chooses the signed
-// body, so the body could be a WAMP-CRA challenge, or the signed text of a Crossbar.io request or of another scheme. The
-// latter two are recognized by not being JSON.
+// ambiguous reports whether a webhook's signature could have been made for another purpose and replayed. The sender chooses
+// the body, so it could submit other text that was signed with the same secret. Such text is a WAMP-CRA challenge, or the
+// signed text of a Crossbar.io request or of another webhook scheme. The latter two are recognized by not being JSON.
 func (c *Credentials) ambiguous(scheme v1alpha1.SignatureScheme) bool {
 	if scheme == v1alpha1.SchemeCrossbar || scheme == v1alpha1.SchemeGitLab {
 		return false

@@ -17,7 +17,8 @@ const (
 )
 
 // maxBlock is the size of the largest buffer that several progressive results share. A client that keeps up needs two
-// buffers: one being written and one being filled. Together they fit in budget.Small, which is never refused.
+// buffers: one being written and one being filled. Together they fit in budget.Small, the amount of memory that every
+// request may always use.
 const maxBlock = budget.Small / 2
 
 // resultStream implements session.Conn for a streamed call. It queues progressive results in blocks of whole server-sent

@@ -52,8 +52,8 @@ type Config struct {
 	RateExempt func(*session.Session) bool
 	// Close removes the subscriptions of a session from the cluster.
 	Close func(session wamp.ID)
-	// Memory is the budget for bodies, results and events. Backlog is how many bytes of unread events make
-	// publishers wait, and MaxBacklog how many end a stream.
+	// Memory is the memory budget for request bodies, results and events. If a client has more than Backlog bytes of unread
+	// events, publishers wait. Beyond MaxBacklog bytes, its stream is ended.
 	Memory              *budget.Budget
 	Backlog, MaxBacklog int
 	// MaxBody is the size of the largest body that the transport accepts.

@@ -21,7 +21,8 @@ type stream struct {
 	topic      string // the subscribed topic, for events whose details omit it (exact match)
 	endRequest func(cause error)
 	soft, hard int
-	mixed      func() bool // Config.Mixed
+	// hasOlderRouters reports whether some routers of the cluster would refuse an event ID that includes a history position.
+	mixed func() bool
 	// position is the latest position in the event history. It needs no lock, because the broker sends one event at a time.
 	position string
 	ready    chan struct{} // signals that events are queued, or that the stream has ended

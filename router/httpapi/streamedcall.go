@@ -27,8 +27,9 @@ const (
 	// anyway, because HAProxy's stock configuration gives up after 50 s of silence, and nginx after 60 s. A call that times
 	// out after 45 s still gets its error status.
 	statusWait = 46 * time.Second
-	// stoppingCheck is how often a stopping router checks whether a streamed call must end. One check is not enough: a call
-	// can return to its queue, and the setting duringHandover does not end streams that have only just begun.
+	// stoppingCheck is how often a stopping router checks whether a streamed call must end. One check is not enough, for two
+	// reasons. A running call can go back to waiting for a callee. And a procedure's duringHandover: End spares the streams
+	// that have only just begun.
 	stoppingCheck = 250 * time.Millisecond
 
 	stoppingText = "the call was not executed because the router stops: repeat it"
@@ -102,8 +103,9 @@ func (c *streamedCall) forward() *answer {
 	}
 }
 
-// followDrain runs while the router stops. It refuses the call if it waits for a callee, and ends it if duringHandover says
-// so or the drain times out. It has its own goroutine, since a slow client can block the request's goroutine in a write.
+// followDrain ends a streamed call early when the router stops. It refuses a call that still waits for a callee. It ends a
+// running call if the procedure has duringHandover: End, or if the router's drain times out. It has its own goroutine, since
+// a slow client can block the request's goroutine in a write.
 func (c *streamedCall) followDrain() {
 	check := time.NewTicker(stoppingCheck)
 	defer check.Stop()

@@ -61,8 +61,8 @@ func (u *unread) fits(n int) bool {
 	return limit == 0 || len(u.large) == 0 || after <= limit/8 || after <= limit/8*3 && u.memory.Used()+int64(n) <= limit
 }
 
-// underMemoryPressure reports whether the unread bytes exceed their guaranteed eighth of the memory budget, or more than
-// half of that budget is in use.
+// underMemoryPressure reports whether the responses that HTTP clients have yet to read use more than an eighth of the
+// router's memory budget, or more than half of that budget is in use overall.
 func (u *unread) underMemoryPressure() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -70,8 +70,9 @@ func (u *unread) underMemoryPressure() bool {
 	return limit > 0 && (u.bytes > limit/8 || u.memory.Used() > limit/2)
 }
 
-// makeRoom drops other requests, the largest first, until n more bytes fit, and reports whether they do. It drops only
-// requests that are stalled, or that hold at least twice as much as taker would.
+// makeRoom cancels other requests until n more bytes fit in memory for the request of taker, and reports whether they fit.
+// It starts with the request with the most unread bytes. It cancels a request only if its client has stopped reading, or if
+// it holds at least twice as much as taker would.
 func (u *unread) makeRoom(taker *account, n int) bool {
 	var slow []*account
 	for a := range u.large {
@@ -105,7 +106,7 @@ func (a *account) close() {
 	a.release(a.bytes)
 }
 
-// evict closes the account and drops its request. Called with pool.mu held, like release.
+// evict releases the account's memory and cancels its request. a.pool.mu must be held, as for release.
 func (a *account) evict() {
 	a.closed = true
 	a.release(a.bytes)

@@ -25,7 +25,7 @@ type binding struct {
 	// held.
 	bind, unbind func(s *session, id wamp.ID)
 
-	// requestLock is a mutex that is held during each request to the router about this binding.
+	// requestLock is a mutex that is held during each request to the router about this registration or subscription.
 	requestLock chan struct{}
 	done        chan struct{}
 
@@ -72,7 +72,8 @@ func (b *binding) hasTypedPattern() bool {
 	return match == MatchPrefix || match == MatchWildcard
 }
 
-// end marks the binding as ended with the reason err, and closes b.done. It returns false if the binding had already ended.
+// end marks the registration or subscription as ended with the reason err, and closes b.done. It returns false if it had
+// already ended.
 func (b *binding) end(err error) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -84,8 +85,8 @@ func (b *binding) end(err error) bool {
 	return true
 }
 
-// state returns the session in which the binding was last established (nil if none), its id in that session, and whether the
-// binding has ended.
+// state returns the session in which the registration or subscription was last established (nil if none), its id in that
+// session, and whether it has ended.
 func (b *binding) state() (on *session, id wamp.ID, ended bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -180,8 +181,8 @@ func (c *Client) addBinding(ctx context.Context, b *binding) error {
 	}
 }
 
-// drop ends b without notifying the router, so that later sessions do not restore it. It returns false if b had already
-// ended.
+// drop ends the registration or subscription b without notifying the router, so that later sessions do not restore it. It
+// returns false if b had already ended.
 func (c *Client) drop(b *binding) bool {
 	c.mu.Lock()
 	delete(c.bindingSet, b)
@@ -205,8 +206,8 @@ func (b *binding) release(ctx context.Context) error {
 	return b.remove(ctx)
 }
 
-// lockAndRemove waits for the request that is restoring the binding, and then removes the binding from its session. The wait
-// is bounded, because that request ends with its session at the latest.
+// lockAndRemove waits for the request that is restoring the registration or subscription, and then unregisters or
+// unsubscribes it. The wait is bounded, because that request ends with its session at the latest.
 func (b *binding) lockAndRemove(ended context.Context) {
 	b.requestLock <- struct{}{}
 	_ = b.remove(ended) // release has already returned the context's error

@@ -115,7 +115,8 @@ type waiter struct {
 	parts  []*Result
 	result *Result
 	err    error
-	// repeat is the call's position among the calls to resend in the next session. It is nil unless err is errNotBegun.
+	// resend is the call's position among the calls to resend in the next session. It is nil unless the router did not begin
+	// the call (errNotBegun).
 	repeat    *repeat
 	done      bool
 	abandoned bool

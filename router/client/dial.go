@@ -25,11 +25,12 @@ type dialResult struct {
 	err          error
 }
 
-// headStart is how long an address may hang before the next address is tried in parallel. It does not apply if
-// Client.redialsNext is set.
+// headStart is how long an address may hang before the next address is tried in parallel. It does not apply if Config.Spread
+// or Config.RedialAfter is set.
 const headStart = 2 * time.Second
 
-// headStartWithin returns headStart, or half of the time that ctx has left if that is shorter.
+// headStartWithin returns how long an address may hang before the next is tried in parallel: headStart, or half of the time
+// that ctx has left if that is shorter.
 func headStartWithin(ctx context.Context) time.Duration {
 	deadline, ok := ctx.Deadline()
 	if !ok {

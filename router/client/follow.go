@@ -19,7 +19,7 @@ type followState struct {
 	onGap    func()
 	position string
 	sessions int  // number of sessions that have subscribed so far
-	resuming bool // true until the router confirms that it resumes at position
+	resuming bool // true until the router confirms that it resumes from the event history
 	// overflow is a sentinel that the handler receives as its last event when the queue is full; overflowed is then set. It
 	// is non-nil only for Service.Events. In that case the handler also receives the router's history notices, and the
 	// details of events keep their positions.

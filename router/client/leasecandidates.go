@@ -36,7 +36,7 @@ type leaseCandidate struct {
 	refusedWithoutLease atomic.Bool
 }
 
-// add appends a candidate for the procedure uri and returns it.
+// add appends uri to the procedures that a Service may name in its lease requests, and returns the new entry.
 func (a *leaseCandidates) add(uri string) *leaseCandidate {
 	added := &leaseCandidate{uri: uri}
 	a.all = append(a.all, added)
@@ -56,8 +56,8 @@ func isRefusalWithoutLease(err error) bool {
 	return ok && refusal.noLease
 }
 
-// leaseOnce calls Registration.leaseOnce on the chosen procedure, or else on the first procedure that has a lease. If no
-// procedure has a lease, it returns the first refusal.
+// leaseOnce requests the lease and, if it is granted, runs job once. The request names the previously chosen procedure, or
+// else the first procedure that has a lease. If no procedure has a lease, leaseOnce returns the first refusal.
 func (a *leaseCandidates) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
 	if a.chosen != nil {
 		err := a.chosen.leaseOnce(ctx, s, job)

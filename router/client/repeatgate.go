@@ -32,7 +32,8 @@ const (
 // repeatGate delays the calls that are resent after leaving a stopping router, until the new session has restored its
 // registrations and subscriptions and has run OnConnect.
 type repeatGate struct {
-	// uris and prefixes identify the procedures of the delayed calls. They do not change once listed is closed.
+	// uris and prefixes identify the procedures of the calls that wait to be resent. They do not change once the channel
+	// listed is closed.
 	uris     map[string]bool
 	prefixes []string
 	listed   chan struct{}
@@ -43,8 +44,8 @@ type repeatGate struct {
 	released wamp.ID
 }
 
-// newRepeatGate returns the gate for the session that replaces old. It returns nil if old did not move to another router, or
-// if the new session needs no setup.
+// newRepeatGate returns the gate that delays resent calls until the session that replaces old is set up. It returns nil if
+// old did not move to another router, or if the new session needs no setup.
 func (c *Client) newRepeatGate(old *session) *repeatGate {
 	old.mu.Lock()
 	moved := old.moved
@@ -69,12 +70,13 @@ func (h *repeatGate) setProcedures(repeats []*repeat) {
 	close(h.listed)
 }
 
-// covers reports whether uri may belong to the same procedure as one of the delayed calls.
+// covers reports whether uri may belong to the same procedure as a call that waits to be resent.
 func (h *repeatGate) covers(uri string) bool {
 	return h.uris[uri] || slices.ContainsFunc(h.prefixes, func(prefix string) bool { return strings.HasPrefix(uri, prefix) })
 }
 
-// mayBeUnrelated reports whether no delayed call has this uri, but one has the empty prefix, which matches every URI.
+// matchesOnlyEmptyPrefix reports whether no call that waits to be resent has this uri, but such a call has the empty URI
+// prefix, which matches every URI.
 func (h *repeatGate) mayBeUnrelated(uri string) bool {
 	return !h.uris[uri] && slices.Contains(h.prefixes, "")
 }
@@ -99,8 +101,8 @@ func (h *repeatGate) release(request wamp.ID) {
 // releaseAll allows all delayed calls to be resent.
 func (h *repeatGate) releaseAll() { h.release(wamp.MaxID) }
 
-// releaseBeforeDeadline starts a timer that calls h.release(request) after 1/holdDivisor of ctx's remaining time. It does
-// nothing if ctx has no deadline. stop cancels the timer.
+// releaseBeforeDeadline starts a timer that allows the calls up to this request id to be resent after 1/holdDivisor of ctx's
+// remaining time. It does nothing if ctx has no deadline. stop cancels the timer.
 func (h *repeatGate) releaseBeforeDeadline(ctx context.Context, request wamp.ID) (stop func()) {
 	deadline, ok := ctx.Deadline()
 	if !ok {

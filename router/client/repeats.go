@@ -12,9 +12,10 @@ import (
 )
 
 // A router that ends a session hands back the calls that have reached no callee: with an ERROR, or by leaving them
-// unanswered at GOODBYE. The reader goroutine records each such call as a repeat. The next session resends the repeats one
-// at a time, in the order of their request ids. New calls and events wait until all are sent, to keep their order (guarantee
-// P7). If the session has a repeatGate, only calls of the same procedures wait.
+// unanswered at GOODBYE. The reader goroutine queues a resendEntry for each such call. The next session resends these calls
+// one at a time, in the order of their request ids. New calls and events wait until all are sent, to keep their order
+// (guarantee P7). If the resent calls must first wait for the new session's setup (repeatGate), only calls of the same
+// procedures wait.
 
 // repeatPolicy determines whether a call that a stopping router has not executed is resent, in order, in the next session.
 type repeatPolicy uint8
@@ -29,8 +30,8 @@ const (
 	repeatAlways
 )
 
-// repeat is a call's position in the queue of calls that the next session resends. Later calls wait for it, so the call must
-// either be resent or give up the position with content.endRepeat.
+// resendEntry is a call's position in the queue of calls that the next session resends. Later calls wait for it, so the call
+// must either be resent or give up the position with endRepeat.
 type repeat struct {
 	from    *session
 	request wamp.ID

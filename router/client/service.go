@@ -34,8 +34,9 @@ type Service struct {
 	jobsStopped atomic.Bool
 	// unregistered is set when the service begins to unregister.
 	unregistered atomic.Bool
-	// earlyCalls counts the open outgoing calls that began before drained was set, and lateCalls those that began
-	// afterwards. A stop waits for early calls without a limit, and for late calls only for eventGrace.
+	// earlyCalls counts the open outgoing calls that began before the stopping service had unregistered and answered its
+	// last invocation. lateCalls counts those that began afterwards. A stop waits for early calls without a limit, and for
+	// late calls only for eventGrace.
 	earlyCalls, lateCalls atomic.Int64
 	// runningHandlers counts the running procedure handlers, including handlers that callLocally runs and handlers whose
 	// session was lost.
@@ -59,7 +60,8 @@ type Service struct {
 	drained bool
 	// closing is true once the stopping service has also waited for its event handlers. New outgoing calls are then refused.
 	closing bool
-	// calls tracks the outgoing calls that began before drained was set. A stop waits for them without a time limit.
+	// calls tracks the outgoing calls that began before the stopping service had unregistered and answered its last
+	// invocation. A stop waits for them without a time limit.
 	calls sync.WaitGroup
 }
 

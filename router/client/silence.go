@@ -32,7 +32,7 @@ type silenceWatch struct {
 	silentChecks int    // checks in a row without input
 }
 
-// watchSilence creates the silenceWatch of a new session, if Config.SilenceTimeout applies to its router.
+// watchSilence sets up the detection of a silent router for a new session, if Config.SilenceTimeout applies to that router.
 func (s *session) watchSilence(d dialResult) {
 	timeout := s.c.cfg.SilenceTimeout
 	// Without heartbeats, a short silence cannot distinguish a dead router from a busy one.

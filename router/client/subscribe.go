@@ -44,7 +44,8 @@ type Subscription struct {
 	// queue.
 	unhandled atomic.Int64
 
-	following *followState // nil except for Follow and Service.Events
+	// following tracks the position in the event history. It is nil except for Follow and Service.Events.
+	following *followState
 }
 
 // Subscribe subscribes to a topic until Unsubscribe is called or the client is closed. The handler receives the events one

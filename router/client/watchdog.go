@@ -46,7 +46,8 @@ type slowHandlerWatchdog struct {
 // group, and each session has one for the callbacks of Client.Go.
 type handlerGroup struct {
 	remaining atomic.Int64 // how many more handler calls get their own goroutine
-	// lastOffloaded is the value that remaining last started from. It grows fourfold while the handlers stay slow.
+	// lastOffloaded is how many calls were given their own goroutines when the handlers were last found slow. It grows
+	// fourfold while they stay slow.
 	lastOffloaded atomic.Int64
 }
 

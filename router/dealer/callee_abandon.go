@@ -56,7 +56,8 @@ func (cl *calleeSide) abandonInvocation(id wamp.ID, inv *invocation, reason stri
 	inv.caller = abandonedCaller{since: time.Now(), expiry: cl.startAbandonTimer(id, inv, reason)}
 }
 
-// reserveAbandoned counts one more abandoned invocation and reserves its memory. It returns false if a limit prevents that.
+// reserveAbandoned counts one more invocation that stays open after its call has ended, and reserves its memory. It returns
+// false if a limit prevents that.
 func (cl *calleeSide) reserveAbandoned(reg *registration) bool {
 	memory := cl.dealer.limits.Calls
 	switch {
@@ -74,8 +75,8 @@ func (cl *calleeSide) reserveAbandoned(reg *registration) bool {
 	return true
 }
 
-// releaseAbandoned undoes reserveAbandoned and stops the expiry timer. It does nothing if inv was not abandoned. Called with
-// mu held.
+// releaseAbandoned stops counting an invocation that stayed open after its call had ended, frees its memory, and stops its
+// expiry timer. It does nothing for other invocations. Called with mu held.
 func (cl *calleeSide) releaseAbandoned(inv *invocation) {
 	caller, ok := inv.caller.(abandonedCaller)
 	if caller.expiry != nil {

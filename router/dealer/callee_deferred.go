@@ -30,7 +30,8 @@ func (cl *calleeSide) sendInvocation(via *backlog.Via, m *wamp.Message) error {
 	return cl.session.Defer(via, contract.Deferred{Message: *m, OldestInvocation: cl.oldestInvocation, Done: done})
 }
 
-// sendNextPiece is like sendInvocation, for a later INVOCATION of a progressive call. Called with mu held.
+// sendNextPiece sends a later INVOCATION of a progressive call, or queues it for the session to convert and send. Called
+// with mu held.
 func (cl *calleeSide) sendNextPiece(m *wamp.Message) error {
 	if !cl.session.MustDefer(nil, m) {
 		return send(cl.session, nil, *m)

@@ -11,7 +11,8 @@ import (
 // take. After that the invocation is "forgotten": it still counts against the callee's concurrency limit, but Unfinished and
 // Workloads leave it out.
 
-// SetDrainTimeout sets the drainTimeout of the router, for ForgetOldCalls. Call it before the dealer is used.
+// SetDrainTimeout sets how long a stopping router waits for open calls. ForgetOldCalls uses the value. Call it before the
+// dealer is used.
 func (d *Dealer) SetDrainTimeout(timeout time.Duration) { d.drainTimeout = timeout }
 
 // ForgetOldCalls marks invocations as forgotten, so that the router no longer waits for them. It does so if their calls

@@ -9,18 +9,18 @@ import (
 )
 
 const (
-	// gapLength is how long a registration accepts no call after a long call has ended. It spans several ticks of the
-	// election, so that a waiting handover notices the gap.
+	// gapLength is how long a registration accepts no call after a long call has ended. It spans several of the periodic
+	// checks that choose the active callee, so that a waiting handover notices the pause.
 	gapLength = backlog.Moment(250 * time.Millisecond)
-	// minGapInterval is the minimum time between the starts of two gaps, so that gaps cannot block a registration's calls
-	// continuously.
+	// minGapInterval is the minimum time between the starts of two pauses after long calls, so that these pauses cannot
+	// block a registration's calls continuously.
 	minGapInterval = backlog.Moment(time.Second)
 )
 
 // gap describes the latest short period in which a registration accepted no call because a long call had just ended. Such
 // periods give a handover a chance to begin between consecutive long calls.
 type gap struct {
-	// registration is the registration that the latest gap blocked. It is nil until the first gap.
+	// registration is the registration that was last paused after a long call. It is nil until the first pause.
 	registration *registration
 	began        backlog.Moment
 	// awaitedSince is when the handover began to wait for a gap between long calls.

@@ -28,7 +28,8 @@ func (cl *calleeSide) Recheck(registration wamp.ID, match wamp.Match, uri string
 	}
 }
 
-// RecheckGrant calls Recheck for the registration that r describes. r comes from the result of Grants.
+// RecheckGrant applies the current permissions to the registration that r describes, and revokes it if it is no longer
+// allowed. r comes from the result of Grants.
 func (cl *calleeSide) RecheckGrant(r access.Request) {
 	cl.Recheck(cl.dealer.realm.ProcedureID(r.Match, r.URI), r.Match, r.URI)
 }

@@ -5,7 +5,7 @@ import "github.com/wamp-operator/wamp-operator/router/wamp"
 // A registration has two ids. The dealer and the cluster use an id that is local to this router. The client uses the id that
 // it was given in REGISTERED.
 
-// assignGivenID chooses the id that the client gets in REGISTERED, unless reg.given is already set. Called with mu held.
+// assignGivenID chooses the id that the client gets in REGISTERED, unless reg already has that id. Called with mu held.
 func (cl *calleeSide) assignGivenID(reg *registration) {
 	if reg.given != 0 {
 		return

@@ -33,7 +33,7 @@ func (l *instanceLoad) addOverdue(n int) {
 
 func (l *instanceLoad) isOf(service string) bool { return l != nil && l.service == service }
 
-// loadOfService returns the instanceLoad that the session's registrations in service share, or a new one if none exists.
+// loadOfService returns the call counters that the session's registrations in service share, or new counters if none exist.
 func loadOfService(cl *calleeSide, service string) *instanceLoad {
 	for _, reg := range cl.registrations {
 		if reg.instance.isOf(service) {

@@ -26,8 +26,8 @@ type invocation struct {
 	hasTerm  bool // the INVOCATION carried an election term
 	killed   bool // the callee got INTERRUPT with mode kill
 	streamed bool // the callee has sent a progressive result
-	// progressed is true if the callee has sent a progressive result since the invocation was abandoned, or since the timer
-	// of startAbandonTimer last fired.
+	// progressed is true if the callee has sent a progressive result since the call ended for its caller, or since the
+	// invocation's expiry timer (startAbandonTimer) last fired.
 	progressed bool
 	// forgotten is true if the router no longer waits for the answer; see ForgetOldCalls.
 	forgotten bool
@@ -36,10 +36,11 @@ type invocation struct {
 	size      uint8 // bit length of the payload's size; see sizeClass
 	// bytesAhead is the size of the progressive results that were sent since the caller fell behind; see calleeSide.pace.
 	bytesAhead int32
-	// period is the value of CalleeHealth.Period at delivery. Outlier detection needs it with the call's outcome.
+	// period is the number of the callee's ejections that had ended at delivery. Outlier detection uses it to ignore
+	// outdated outcomes.
 	period uint32
-	// policy is the duringHandover setting of the called URI if the registration is a pattern. Otherwise it is Wait, and
-	// policyOf looks the setting up.
+	// policy says how a handover treats the call. For a pattern registration, it is the duringHandover setting of the called
+	// URI. Otherwise it is Wait, and policyOf looks the setting up.
 	policy callsettings.HandoverPolicy
 	// counted is true if the statistics already count the call as interrupted, so its late answer must not be counted.
 	counted bool

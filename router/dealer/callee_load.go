@@ -28,7 +28,8 @@ func (cl *calleeSide) Workloads() map[wamp.ID]departure.Workload {
 	return all
 }
 
-// noteInvocationEnded decrements the count in Finishing, if reg has been unregistered.
+// noteInvocationEnded decrements the number of invocations that are still open after reg was unregistered (see Finishing).
+// It does nothing while reg is registered.
 func (d *Dealer) noteInvocationEnded(reg *registration) {
 	if reg.removed {
 		d.finishing.add(reg.id, -1)

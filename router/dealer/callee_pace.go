@@ -34,9 +34,11 @@ const (
 // pacing is the flow control state of a callee that sends progressive results. Only the goroutine that reads the connection
 // uses it.
 type pacing struct {
-	requests    uint32 // the value of Session.Requests at the last progressive result
+	// requests is the number of requests that the callee had sent at its last progressive result.
+	requests    uint32
 	activeUntil time.Time
-	due         time.Time // when the results so far would have been read at minReadRate
+	// due is when the results so far would have been read at the minimum rate, minReadRate.
+	due time.Time
 }
 
 // noteRequests marks the callee as having other work if it has sent requests since its last progressive result. first is

@@ -53,10 +53,10 @@ func (cl *calleeSide) abandonTimeout(inv *invocation, timeout time.Duration) (ti
 	return max(minAbandonTimeout, timeout, cl.dealer.realm.FinishWithin(reg.match, reg.uri)), timeout > 0
 }
 
-// startAbandonTimer starts and returns the timer that ends an abandoned invocation after abandonTimeout, or returns nil if
-// there is no such timeout. Until then the timer also records failures for outlier detection, like watchOverdue. One timer
-// does both, because the last failure can be due just when the invocation ends, and must be recorded first. Called with
-// cl.mu held.
+// startAbandonTimer starts and returns the timer that ends an unanswered invocation whose call has ended. It returns nil if
+// abandonTimeout sets no limit. Until the limit, the timer also records failures for outlier detection, like watchOverdue.
+// One timer does both, because the last failure can be due just when the invocation ends, and must be recorded first. Called
+// with cl.mu held.
 func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason string) *time.Timer {
 	reg := inv.registration
 	if !reg.keepsPlaces() {

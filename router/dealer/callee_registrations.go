@@ -23,7 +23,8 @@ import (
 // registration is a procedure that the session has registered or is registering. The cluster may
 // route calls to it shortly before it confirms the registration.
 type registration struct {
-	// declaredAs is the id of the declaration that applies; see Dealer.declaredID.
+	// declaredAs is the id under which the procedure's limits and statistics are stored: its own id, or the id of the
+	// WampService pattern that selects it.
 	declaredAs wamp.ID
 	// id is the procedure's local id on this router. It stays reserved until the registration is removed.
 	id               wamp.ID
@@ -37,15 +38,17 @@ type registration struct {
 	discloseCaller   bool   // the callee requested the identity of callers
 	anonymous        bool   // the callee lacks the permission to see who calls
 	requestedLimit   int    // the concurrency that the callee requested; 0 is no limit
-	limit            int    // the effective limit, see Dealer.concurrencyLimit
+	limit            int    // the effective concurrency limit; 0 is no limit
 	open             int    // open invocations
 	invoked          uint32 // total number of invocations
 	overdue          int    // open invocations that have timed out
-	// reportsLoad is true if Realm.Ended must be called whenever a call ends; see cluster.Delivery.Reports.
+	// reportsLoad is true if the cluster must be notified, through Realm.Ended, whenever a call of this registration ends.
 	reportsLoad bool
 	// roomAwaited is true if the cluster must be notified once when the registration may accept more calls; see Client.Room.
-	roomAwaited  bool
-	awaitsOutput bool // a goroutine is running reportWhenWritable
+	roomAwaited bool
+	// awaitsOutput is true while a goroutine waits for room in the send buffer, to report that the callee accepts calls
+	// again.
+	awaitsOutput bool
 	paused       bool // only the session's own calls are accepted; see Client.Pause
 	// removed is true once the registration has ended. Its open invocations are then counted in Dealer.Finishing.
 	removed bool
@@ -66,8 +69,10 @@ type registration struct {
 	queue           []*queuedCall
 	queuedBytes     int
 	pool            *callsettings.Pool // overload settings; never nil
-	instance        *instanceLoad      // nil without instanceConcurrency
-	usage           *routerUsage       // nil unless queue.share is Time and queue.fairness is set
+	// instance counts the callee's calls across the whole service. It is nil without instanceConcurrency.
+	instance *instanceLoad
+	// usage counts the invocations by their caller's router. It is nil unless queue.share is Time and queue.fairness is set.
+	usage *routerUsage
 }
 
 // registrationSize is the memory, in bytes, that a registration uses in the dealer and in its session's index, excluding its

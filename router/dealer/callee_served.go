@@ -25,7 +25,8 @@ type ServedCounts struct {
 	recent view.RecentCount
 }
 
-// updateServedCounts creates r.served if id is a declared procedure, and clears it otherwise. Existing counts are kept.
+// updateServedCounts creates the registration's call statistics if id is a declared procedure, and removes them otherwise.
+// Existing counts are kept.
 func (r *registration) updateServedCounts(d *Dealer, id wamp.ID) {
 	all := d.figures.Load()
 	declared := all != nil && all.byID[id] != nil

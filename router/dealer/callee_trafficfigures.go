@@ -19,10 +19,10 @@ import (
 // entry only when a callee of that entry registers it, and each service has a quota of such ServedCounts. Beyond the quota,
 // calls are counted by entry for the service as a whole, in its "remainder".
 const (
-	// baseCountsQuota is the fixed part of a service's quota of ServedCounts. It is enough for ten procedures with the
-	// maximum number of spec.traffic entries.
+	// baseCountsQuota is the fixed part of the number of counter sets, one per procedure and spec.traffic entry, that a
+	// service may allocate. It is enough for ten procedures with the maximum number of entries.
 	baseCountsQuota = 650
-	// countsPerProcedure is the amount by which each procedure raises its service's quota of ServedCounts.
+	// countsPerProcedure is how many more sets of spec.traffic counters a service may allocate for each of its procedures.
 	countsPerProcedure = 4
 )
 
@@ -36,15 +36,15 @@ type trafficFigures struct {
 // trafficGroup holds the state that all procedures with the same spec.traffic share.
 type trafficGroup struct {
 	traffic *registry.Traffic
-	// entries lists the field instances of each spec.traffic entry, and "" for the callees that match no entry.
+	// entries lists the `instances` value of each spec.traffic entry, and "" for the callees that match no entry.
 	entries []string
-	// quota is how many more ServedCounts may be allocated for individual procedures of the group.
+	// quota is how many more sets of call counters may be allocated for individual procedures of the group.
 	quota     atomic.Int64
 	remainder *countsByEntry
 }
 
-// countsByEntry maps the field instances of a spec.traffic entry to that entry's call statistics. It is safe for concurrent
-// use.
+// countsByEntry maps each spec.traffic entry, identified by its `instances` value, to its call statistics. It is safe for
+// concurrent use.
 type countsByEntry struct {
 	mu     sync.Mutex
 	counts map[string]*ServedCounts

@@ -8,8 +8,8 @@ import (
 // afterUnlock is the work that has to wait until mu is released. It must be empty while mu is free. So a function that may
 // have called noteLoadChange, dispatch or endInvocation releases mu with calleeSide.unlock, which does the work.
 type afterUnlock struct {
-	ended     []wamp.ID        // the registrations to pass to Realm.Ended
-	unwritten []failedDelivery // the calls that dispatch could not write
+	ended     []wamp.ID        // registrations whose change of load must be reported to the cluster
+	unwritten []failedDelivery // queued calls whose INVOCATION could not be written
 }
 
 // take returns the pending work and clears it. a may be nil.

@@ -29,7 +29,7 @@ func (cl *callerSide) setAddressee(c *call, m *wamp.Message) bool {
 		c.extras = &callExtras{}
 	}
 	c.extras.addressee = wamp.ID(session)
-	// This flag keeps the callee's router from giving the call up for a resend if the callee stops responding.
+	// With this flag, the call is not resent to another callee if the chosen callee stops responding.
 	cl.call.Flags |= cluster.LastAttempt
 	return true
 }
@@ -38,7 +38,7 @@ func addressingDenied(why string) string {
 	return "option " + addressed.Option + " is not allowed: " + why
 }
 
-// Addressee implements contract.Caller.
+// Addressee returns the session id of the callee that the caller chose, or 0. It implements contract.Caller.
 func (c *call) Addressee() wamp.ID {
 	if c.extras == nil {
 		return 0
@@ -46,7 +46,8 @@ func (c *call) Addressee() wamp.ID {
 	return c.extras.addressee
 }
 
-// AddresseeWithdrawn implements contract.Caller.
+// AddresseeWithdrawn records that the callee that the caller chose is drained, is leaving or has left. It implements
+// contract.Caller.
 func (c *call) AddresseeWithdrawn() { c.extras.addresseeWithdrawn.Store(true) }
 
 // answerFind answers a call of addressed.FindProcedure, which looks up callees before they are called. A failed lookup is

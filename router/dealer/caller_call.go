@@ -75,8 +75,8 @@ func (c *call) Answer(a *cluster.Answer) {
 // finish sends RESULT or ERROR.
 func (c *call) finish(a *cluster.Answer) { c.finishAs(a.Error, a) }
 
-// finishAs is like finish, but an ERROR carries uri in place of a.Error. The outcome in the statistics still follows
-// a.Error.
+// finishAs sends the final RESULT or ERROR. An ERROR carries uri in place of a.Error, but the statistics classify the call
+// by a.Error.
 func (c *call) finishAs(uri string, a *cluster.Answer) {
 	m := wamp.Message{Type: wamp.Result, Request: c.request, Dict: a.Details, Payload: a.Payload}
 	if a.Error != "" {

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// endWatchers holds the callbacks that were registered with call.WhenEnded. Few calls have a callback, so a shared map is
+// endWatchers holds the callbacks to run when a call ends; see call.WhenEnded. Few calls have a callback, so a shared map is
 // cheaper than a field in each call.
 type endWatchers struct {
 	// count is at least the size of byCall. While it is 0, the end of a call costs no lookup.
@@ -13,7 +13,7 @@ type endWatchers struct {
 	byCall sync.Map // from *call to func()
 }
 
-// WhenEnded implements contract.Caller.
+// WhenEnded registers f to run when the call ends. It implements contract.Caller.
 func (c *call) WhenEnded(f func()) {
 	watchers := &c.client.dealer.endWatchers
 	watchers.notify(c)

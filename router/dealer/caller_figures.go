@@ -74,7 +74,8 @@ func (c *call) measure(via *backlog.Via, outcome Outcome, served time.Duration) 
 	c.measureError(via, outcome, "", served)
 }
 
-// measureError is like measure, and also records the error URI that the caller received.
+// measureError records an ended call, with the error URI that its caller received, in the trace span, the statistics and, if
+// it failed or was slow, the call log.
 func (c *call) measureError(via *backlog.Via, outcome Outcome, errorURI string, served time.Duration) {
 	if c.extras != nil && c.extras.span != nil {
 		word := ""

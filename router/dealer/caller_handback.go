@@ -103,7 +103,7 @@ func (c *call) inheritAge(list *ages.List) {
 	c.extras.inheritedSince = &since
 }
 
-// InheritedSince implements contract.Caller.
+// InheritedSince returns when a repeated call began at the client's previous router. It implements contract.Caller.
 func (c *call) InheritedSince() time.Time {
 	if c.extras == nil || c.extras.inheritedSince == nil {
 		return time.Time{}

@@ -2,7 +2,8 @@ package dealer
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// RefusedInMinority implements contract.Caller.
+// RefusedInMinority records that the call was refused because this router cannot reach a majority of the routers. It
+// implements contract.Caller.
 func (c *call) RefusedInMinority() {
 	c.client.dealer.NoteRefusedInMinority(c.client.session.ID)
 	c.client.session.RefusedInMinority()
@@ -12,7 +13,8 @@ func (c *call) RefusedInMinority() {
 // routers.
 func (d *Dealer) NoteRefusedInMinority(session wamp.ID) { d.refusedInMinority.Store(session, nil) }
 
-// TakeRefusedInMinority returns and clears the set of sessions that NoteRefusedInMinority has recorded.
+// TakeRefusedInMinority returns and clears the set of sessions that had a request refused because this router could not
+// reach a majority of the routers.
 func (d *Dealer) TakeRefusedInMinority() (sessions []wamp.ID) {
 	for session := range d.refusedInMinority.Range {
 		d.refusedInMinority.Delete(session)

@@ -45,7 +45,7 @@ func (cl *callerSide) EachOpenCall(f func(OpenCall)) {
 }
 
 // ReadsStream reports whether the session has an open call that is at least age old and has received a progressive result.
-// It ignores the streams that EndOwnStreams would end.
+// It ignores streams that the router may cancel because their duringHandover is End; see EndOwnStreams.
 func (cl *callerSide) ReadsStream(age time.Duration) bool {
 	latest := backlog.Now() - backlog.Moment(age)
 	cl.mu.Lock()

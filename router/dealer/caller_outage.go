@@ -30,7 +30,8 @@ func lostInOutage() *cluster.Answer {
 	return a
 }
 
-// takeOutage removes outageDetail from the answer for a lost call, and reports whether the answer had it.
+// takeOutage reports whether the answer for a lost call is marked as caused by the outage of an HTTP service, and removes
+// that mark (outageDetail).
 func takeOutage(a *cluster.Answer) bool {
 	_, found := a.Details.Get(outageDetail)
 	if found {

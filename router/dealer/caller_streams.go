@@ -20,7 +20,8 @@ func (cl *callerSide) readsEndingStream(c *call) bool {
 	return !young && cl.dealer.realm.DuringHandover(c.extras.stream.uri, c.figures.Match, c.figures.URI) == callsettings.End
 }
 
-// endingStreams returns the calls of the session that EndOwnStreams would end.
+// endingStreams returns the session's own streams that the router may cancel: their duringHandover is End, and they have
+// been open for at least longcalls.QuickCall.
 func (cl *callerSide) endingStreams() (streams []*call) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -32,7 +33,8 @@ func (cl *callerSide) endingStreams() (streams []*call) {
 	return streams
 }
 
-// EndingStreams returns how many calls of the session EndOwnStreams would end.
+// EndingStreams counts the session's own streams that EndOwnStreams would cancel: their duringHandover is End, and they have
+// been open for at least longcalls.QuickCall.
 func (cl *callerSide) EndingStreams() int { return len(cl.endingStreams()) }
 
 // EndOwnStreams cancels the session's own calls that ask for progressive results and whose duringHandover is End. It may be

@@ -29,12 +29,13 @@ type callExtras struct {
 	// hasOwnTimeout is true if CALL.Options has a timeout, even if the declared one is shorter.
 	hasOwnTimeout bool
 
-	timer    *time.Timer
-	started  backlog.Moment // when the timeout began
-	sent     atomic.Int64   // when Sent was last called, as a backlog.Moment
-	streamed atomic.Bool    // a progressive result was sent
-	backlog  *pieceBacklog  // queued messages of a progressive call, or nil
-	span     *tracing.Span  // nil if the call is not traced
+	timer   *time.Timer
+	started backlog.Moment // when the timeout began
+	// sent is when the call was last queued or sent to another router, as a backlog.Moment.
+	sent     atomic.Int64
+	streamed atomic.Bool   // a progressive result was sent
+	backlog  *pieceBacklog // queued messages of a progressive call, or nil
+	span     *tracing.Span // nil if the call is not traced
 	// wake is called when the call ends. It cancels a wait for memory, or a running meta procedure.
 	wake    context.CancelFunc
 	traceID [16]byte // zero if the call carries no trace context

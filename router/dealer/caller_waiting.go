@@ -25,7 +25,8 @@ func (cl *callerSide) CallsWait() bool {
 	return cl.CallsWaitUntil(time.Time{})
 }
 
-// CallsWaitUntil is like CallsWait, but ignores calls whose deadline from spec.queue is before t.
+// CallsWaitUntil reports whether a call of this session is queued at this router for a callee. It ignores calls whose
+// deadline from spec.queue is before t.
 func (cl *callerSide) CallsWaitUntil(t time.Time) bool {
 	var open []uint64
 	cl.mu.Lock()
@@ -50,7 +51,7 @@ func (c *call) Serving() bool {
 	return invocations > 0
 }
 
-// Flow implements contract.Caller.
+// Flow returns the group of callers with which this call shares its turns in a fair queue. It implements contract.Caller.
 func (c *call) Flow(by, attribute string) contract.Flow {
 	s := c.client.session
 	switch {
@@ -61,8 +62,8 @@ func (c *call) Flow(by, attribute string) contract.Flow {
 		value, _ := wamp.Dict(all).Str(attribute)
 		return contract.Flow{Value: value}
 	case s.Info().Protocol == transport.HTTP:
-		// HTTP callers share one flow. Each request has its own session, and would otherwise get its own turn in the fair
-		// queue.
+		// The fair queue treats all HTTP callers as one caller. Each request has its own session, and would otherwise get
+		// its own turn.
 		return contract.Flow{}
 	}
 	return contract.Flow{Session: s.ID}

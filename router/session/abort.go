@@ -9,8 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// abort reports r to Config.Ended, and returns the ABORT for it. It returns nil if the client has closed the connection.
-// While Router.Join may be running, goroutines other than the connection's reader must use abortJoining instead.
+// abort passes the refusal r to the callback Config.Ended, and returns the ABORT for it. It returns nil if the client has
+// closed the connection. While Router.Join may be running, goroutines other than the connection's reader must use
+// abortJoining instead.
 func (s *Session) abort(r *Refusal) *wamp.Message {
 	if r.URI == "" {
 		return nil
@@ -19,8 +20,8 @@ func (s *Session) abort(r *Refusal) *wamp.Message {
 	return s.abortMessage(r)
 }
 
-// abortJoining is like abort, but does not read the session's realm and id, which Router.Join may be setting on another
-// goroutine.
+// abortJoining reports a refusal during the log-in, and returns the ABORT for it. Unlike abort, it does not read the
+// session's realm and id, which Router.Join may be setting on another goroutine.
 func (s *Session) abortJoining(r *Refusal) *wamp.Message {
 	s.report(r, false)
 	return s.abortMessage(r)

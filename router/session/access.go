@@ -22,8 +22,8 @@ func (s *Session) TrustLevel() (level uint64, ok bool) {
 // nil. Every URI in a request is checked here. It may be called from any goroutine.
 func (s *Session) CheckURI(uri string, match wamp.Match) error { return s.cfg.URIs.Check(uri, match) }
 
-// URIFits is like CheckURI, but checks only the length. It is used for fields such as the reason of GOODBYE, where many
-// clients send a sentence instead of a URI.
+// URIFits returns an error if uri is too long, and checks nothing else. It is used for fields such as the reason of GOODBYE,
+// where many clients send a sentence instead of a URI.
 func (s *Session) URIFits(uri string) error { return s.cfg.URIs.Fits(uri) }
 
 // Attribute returns an attribute that the client sent in HELLO.Details, or how it was authenticated

@@ -49,8 +49,8 @@ func checkForAutobahn(m *wamp.Message) error {
 	return nil
 }
 
-// checkEncodedForAutobahn is like checkForAutobahn, for an encoded message. It decodes the message only if that may use
-// payload transparency (enc_algo).
+// checkEncodedForAutobahn returns an error if Autobahn|Python would end its session on receiving the encoded message. It
+// decodes the message only if that may use payload transparency (enc_algo).
 func checkEncodedForAutobahn(f wamp.Format, message []byte) error {
 	var m wamp.Message
 	if bytes.Contains(message, []byte("_algo")) && wamp.Decode(f, message, &m) == nil {

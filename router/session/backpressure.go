@@ -14,7 +14,7 @@ const (
 	// inboxPoll is the interval at which a session that has stopped reading rechecks conditions that do not call Wake, such
 	// as free memory.
 	inboxPoll = 50 * time.Millisecond
-	// stuckAfter is how long a full inbox may make no progress before it counts as deadlocked.
+	// stuckAfter is how long a session's full queue of waiting requests may make no progress before it counts as deadlocked.
 	stuckAfter = 2 * changesWait
 	// lastRequestsWait is how long the router handles the waiting requests of a client that has left, before it ends that
 	// client's calls and invocations.

@@ -17,11 +17,12 @@ const changesWait = time.Second
 // its on_join event. They must be in effect on every router before the client's later calls and publications are handled,
 // even if the client does not wait for the answers.
 type changes struct {
-	open     atomic.Int32
-	timedOut atomic.Bool // the last wait exceeded changesWait
+	open atomic.Int32
+	// timedOut is true if the last wait for the session's pending registrations and subscriptions timed out.
+	timedOut atomic.Bool
 
 	mu   sync.Mutex
-	wait *changeWait // nil while no message waits
+	wait *changeWait // nil unless a message waits for pending registrations or subscriptions
 }
 
 type changeWait struct {
@@ -37,7 +38,8 @@ func (s *Session) BeginChange() {
 	}
 }
 
-// EndChange records that a change from BeginChange has completed. It may be called from any goroutine.
+// EndChange records that a change to the routing state, such as a registration, has completed. It pairs with BeginChange,
+// and may be called from any goroutine.
 func (s *Session) EndChange() {
 	if s.changes.open.Add(-1) == 0 {
 		s.endChangeWait()

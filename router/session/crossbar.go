@@ -32,8 +32,8 @@ func (s *Session) TimeoutURI() string {
 	return wamp.ErrTimeout
 }
 
-// CrossbarTransport is like Transport, but adds the fields that Crossbar.io reports. headers becomes the field
-// http_headers_received.
+// CrossbarTransport describes the connection for the session meta API, with the additional fields that Crossbar.io reports.
+// headers becomes the field http_headers_received.
 func (s *Session) CrossbarTransport(headers http.Header) map[string]any {
 	info, about := s.Info(), s.Transport()
 	maps.Copy(about, map[string]any{

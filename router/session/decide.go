@@ -22,7 +22,7 @@ type accessState struct {
 	// prefetched lists the authorizer's answers that were fetched while the current message waited in the inbox, or is nil.
 	// Each answer is used once.
 	prefetched *reply
-	// lastAnswer is the authorizer's answer that the last Decide used, or nil if it needed none.
+	// lastAnswer is the authorizer's answer in the latest permission check, or nil if that check needed no authorizer.
 	lastAnswer *access.Answer
 }
 
@@ -30,7 +30,7 @@ type accessState struct {
 type reply struct {
 	question *access.Question
 	answer   *access.Answer
-	// next is the reply to the second question about the same message (questions.second), or nil.
+	// next is the authorizer's reply about a second permission that the same message needs, or nil.
 	next *reply
 }
 
@@ -38,7 +38,8 @@ type reply struct {
 type questions struct {
 	// own asks for the permission for the message's own URI.
 	own *access.Question
-	// second asks for the additional permission that some calls need; see secondURI.
+	// second asks the authorizer for the additional permission needed to look up callees or to call a specific callee; see
+	// secondURI.
 	second *access.Question
 }
 
@@ -72,12 +73,12 @@ func (s *Session) takePrefetched(r access.Request) *reply {
 	return early
 }
 
-// LastAnswer returns the authorizer's answer that the last Decide used, or nil if it needed none. Only the goroutine that
-// reads the connection may call it.
+// LastAnswer returns the authorizer's answer in the latest permission check, or nil if that check needed no authorizer. Only
+// the goroutine that reads the connection may call it.
 func (s *Session) LastAnswer() *access.Answer { return s.lastAnswer }
 
 // Outdated reports whether an authorizer must be asked again about the earlier request r, because the realm's permissions
-// have changed or the answer last was invalidated. It may be called from any goroutine.
+// have changed or its previous answer, last, was invalidated. It may be called from any goroutine.
 func (s *Session) Outdated(r access.Request, last *access.Answer) bool {
 	if !s.cfg.Authorizers.Current(last) || s.cache.Dropped(last) {
 		last = nil
@@ -89,8 +90,8 @@ func (s *Session) Outdated(r access.Request, last *access.Answer) bool {
 // it.
 func (s *Session) DropAnswers() { s.cache.Drop() }
 
-// Reconsider asks the authorizer again about the earlier request r. If the authorizer that gave the answer last now fails,
-// Reconsider returns last, and settled is false. It may be called from any goroutine.
+// Reconsider asks the authorizer again about the earlier request r. last is the previous answer. If the same authorizer now
+// fails, Reconsider returns last, and settled is false. It may be called from any goroutine.
 func (s *Session) Reconsider(r access.Request, last *access.Answer) (answer *access.Answer, settled bool) {
 	by := access.Decide(s.Role(), r, nil).Ask
 	if by == nil {
@@ -218,7 +219,7 @@ func (s *Session) ask(q *access.Question) *reply {
 // Role returns the session's role in the realm's current configuration, or nil. It may be called from any goroutine.
 func (s *Session) Role() *auth.Role { return s.RoleIn(s.Access.Load()) }
 
-// cachedRole caches the result of RoleIn for one version of the realm's configuration.
+// cachedRole caches the session's role and permissions for one version of the realm's configuration.
 type cachedRole struct {
 	rules *auth.Realm
 	role  *auth.Role

@@ -19,7 +19,7 @@ import (
 // a message. A sender that can handle such an error asynchronously checks MustDefer, and calls Defer.
 
 // DefersConversion reports whether converting details and payload to the client's serialization is too much work for the
-// goroutine that owns via, and should be left to Defer.
+// sending goroutine, which via represents. If so, Defer should queue the message for the session to convert.
 func (s *Session) DefersConversion(via *backlog.Via, details wamp.Dict, payload wamp.Payload) bool {
 	return via.TooMuchWork(s.bytesToConvert(&details, &payload)) && s.canDefer()
 }
@@ -103,8 +103,9 @@ func (s *Session) sendChecked(via *backlog.Via, m *wamp.Message) error {
 	return s.sendInOrder(via, m)
 }
 
-// sendInOrder converts and checks m, and then sends it, or queues it if mustQueue says so. It bypasses the sendGate, so it
-// also works during and after ABORT or GOODBYE.
+// sendInOrder converts and checks m, and then sends it. It queues m instead if earlier messages are queued, or if
+// compressing m is too much work for the sender. It bypasses the sendGate, so it also works during and after ABORT or
+// GOODBYE.
 func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 	m, err := s.prepare(m)
 	if err != nil {

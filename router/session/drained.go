@@ -120,8 +120,8 @@ func (s *Session) answeredAll() bool {
 	return ok && !s.callsEnded && !s.started.publishing.Load() && h.OpenCalls() == 0
 }
 
-// beforeEndOfCalls must be called before open calls are ended without an answer. Otherwise answeredAll would count them as
-// answered.
+// beforeEndOfCalls must be called before open calls are ended without an answer. Otherwise GOODBYE could wrongly state that
+// every started call was answered.
 func (s *Session) beforeEndOfCalls() {
 	s.welcomeMu.Lock()
 	defer s.welcomeMu.Unlock()

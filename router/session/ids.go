@@ -2,7 +2,8 @@ package session
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// GivenID returns the id to send in REGISTERED or SUBSCRIBED. That is the cluster-wide id public, unless OwnIDs is set.
+// GivenID returns the id to send in REGISTERED or SUBSCRIBED. That is public, the cluster-wide id, unless each session gets
+// different ids (OwnIDs).
 func (s *Session) GivenID(public wamp.ID) wamp.ID {
 	if s.OwnIDs {
 		return ExchangeID(public, s.ID)

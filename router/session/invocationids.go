@@ -11,9 +11,9 @@ import (
 // strict clients abort at a gap in the ids (WAMP basic profile, "IDs"). So the id that the client sees is the dealer's id
 // minus the number of skipped ids below it.
 type skippedIDs struct {
-	// old counts the skipped ids below all ids that are still in use.
+	// old counts the ids of unsent INVOCATIONs that are below all ids still in use.
 	old wamp.ID
-	// recent lists the skipped ids that old does not count, in ascending order.
+	// recent lists, in ascending order, the ids of unsent INVOCATIONs that are not yet counted in the field old.
 	recent []wamp.ID
 }
 
@@ -34,7 +34,8 @@ func (s *skippedIDs) toClient(id wamp.ID) wamp.ID {
 	return id - s.old - wamp.ID(below)
 }
 
-// toDealer is the inverse of toClient. If id belongs to no open invocation, neither does the result.
+// toDealer translates the invocation id that the client sees to the dealer's id. If id belongs to no open invocation,
+// neither does the result.
 func (s *skippedIDs) toDealer(id wamp.ID) wamp.ID {
 	id += s.old
 	below := sort.Search(len(s.recent), func(i int) bool { return s.recent[i] > id+wamp.ID(i) })

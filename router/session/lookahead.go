@@ -20,7 +20,8 @@ const answerGrace = time.Second
 // lookahead is the state for asking authorizers about several waiting requests concurrently, before they reach the front of
 // the inbox.
 type lookahead struct {
-	unasked *list.Element // the oldest request that inquire has yet to process
+	// nextToAuthorize is the oldest waiting request that has not yet been checked for whether it needs an authorizer call.
+	unasked *list.Element
 	// first maps a message type and URI to the first authorizer call about them. Later requests with the same key wait for
 	// its answer, since that may be cacheable.
 	first map[inquiryKey]*inquiry

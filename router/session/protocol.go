@@ -19,7 +19,7 @@ const (
 	Verify
 	// Handle means that the message is a request or an answer for the dealer or the broker.
 	Handle
-	// Continue is like Handle, for a CALL that continues an earlier progressive call.
+	// Continue means that the message is a CALL that continues an earlier progressive call. The dealer handles it.
 	Continue
 	// Farewell means that the client sent GOODBYE. The router ends the session and answers with GOODBYE.
 	Farewell

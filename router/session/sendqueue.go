@@ -41,7 +41,7 @@ type sendQueue struct {
 	mu       sync.Mutex
 	messages []*queuedMessage // messages[0] is being sent
 	bytes    int              // memory of the messages, also charged to Config.Memory
-	events   int              // number of messages for which countsAsEvent is true
+	events   int              // number of queued events that count against the limits softEvents and maxEvents
 	refusing bool             // the first message has failed, and its sender is being notified
 	detached bool             // the session no longer points to this queue, and nothing is added
 	advanced chan struct{}    // closed when a message leaves or refusing is set; nil while nothing waits
@@ -77,7 +77,7 @@ func (e *queuedMessage) cost() int { return queuedOverhead + e.size }
 
 func (e *queuedMessage) needsEncoding() bool { return e.converts || e.compresses }
 
-// countsAsEvent reports whether the message counts against softEvents and maxEvents.
+// countsAsEvent reports whether the message counts against the limits on events that wait for conversion or compression.
 func (e *queuedMessage) countsAsEvent() bool {
 	return e.Type == wamp.Event && e.needsEncoding() && !e.retained
 }
@@ -281,7 +281,8 @@ func (q *sendQueue) check(condition func(*sendQueue) bool) bool {
 	return condition(q)
 }
 
-// fullLocked is like full, for callers that hold mu.
+// fullLocked reports whether messages are queued and, together with the connection's buffer, exceed the connection's soft
+// limit. Called with mu held.
 func (q *sendQueue) fullLocked() bool {
 	out := q.session.output()
 	return q.bytes > 0 && q.bytes+out.Unread > out.SoftLimit
@@ -291,7 +292,8 @@ func (q *sendQueue) fullLocked() bool {
 // compression. q may be nil.
 func (q *sendQueue) congested() bool { return q != nil && q.check((*sendQueue).congestedLocked) }
 
-// congestedLocked is like congested, for callers that hold mu.
+// congestedLocked reports whether publishers should wait, because the queue is full or holds too many events. Called with mu
+// held.
 func (q *sendQueue) congestedLocked() bool { return q.events > softEvents || q.fullLocked() }
 
 // atLimit reports whether the queue is so large that senders must block. Its thresholds are well below those at which

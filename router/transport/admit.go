@@ -143,13 +143,13 @@ func (s *Server) countAddress(a *pendingConn) error {
 	return nil
 }
 
-// uncount reverts countConn and countAddress.
+// uncount subtracts a connection from the number of open connections, and from the number for the client's network.
 func (s *Server) uncount(from netip.Prefix) {
 	s.Stats.Open.Add(-1)
 	s.uncountAddress(from)
 }
 
-// uncountAddress reverts countAddress.
+// uncountAddress decrements the number of connections from a client's network.
 func (s *Server) uncountAddress(from netip.Prefix) {
 	if !from.IsValid() {
 		return

@@ -43,7 +43,7 @@ func (p *conn) reserve(n int) {
 	}
 }
 
-// giveBacklog releases cost bytes that reserve has charged to the memory budget.
+// releaseOutputMemory returns cost bytes, which were charged for the outbound buffer, to the memory budget.
 func (p *conn) giveBacklog(cost int) {
 	if cost > 0 {
 		p.watcher.backlogs.Add(int64(-cost))

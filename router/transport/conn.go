@@ -125,8 +125,8 @@ type conn struct {
 
 	failure    atomic.Pointer[error] // why this side dropped the connection, if it did
 	onEnd      atomic.Pointer[func(error) *wamp.Message]
-	readSince  atomic.Int64 // watcher.now() at the start of the current wait for input, or 0
-	writeSince atomic.Int64 // watcher.now() at the start of the current blocking write, or 0
+	readSince  atomic.Int64 // when the current wait for input began, on the watcher's clock, or 0
+	writeSince atomic.Int64 // when the current blocking write began, on the watcher's clock, or 0
 	closeBy    atomic.Int64 // the deadline for closing, on the watcher's clock; 0 while open
 	pinged     atomic.Int32 // pings since the last byte arrived
 	woken      atomic.Bool  // true if ReadMessage must return ErrWoken

@@ -25,8 +25,8 @@ type deflater struct {
 	cfg           *Compression
 	keepOut       bool        // context takeover: sent messages may refer to earlier ones
 	keepIn        bool        // context takeover: received messages may refer to earlier ones
-	ownCompressor *compressor // the connection's own compressor, if keepOut is true
-	window        []byte      // the last 32 KiB of decompressed input, if keepIn is true
+	ownCompressor *compressor // the connection's own compressor, if output uses context takeover
+	window        []byte      // the last 32 KiB of decompressed input, if input uses context takeover
 	inflated      []byte      // the last decompressed message
 }
 

@@ -62,8 +62,8 @@ func (s *Server) beginForwarded(a *pendingConn, header http.Header) error {
 	return s.countAddress(a)
 }
 
-// endForwarded reverts beginForwarded, since the proxy may use the connection for another client next. After an
-// upgrade, the WebSocket connection keeps the client's address and its count.
+// endForwarded stops attributing a trusted proxy's connection to the client of its last request, since the proxy may use it
+// for another client next. After an upgrade, the WebSocket connection keeps the client's address and its count.
 func (s *Server) endForwarded(a *pendingConn) {
 	s.uncountAddress(a.takeNetwork())
 	if a.proxy != nil {

@@ -27,7 +27,8 @@ func subprotocol(f wamp.Format, k batching) string {
 	return "wamp.2." + f.String()
 }
 
-// parseSubprotocol is the inverse of subprotocol.
+// parseSubprotocol returns the serialization and batching that a name such as "wamp.2.json" selects. ok is false for an
+// unknown name.
 func parseSubprotocol(name string) (f wamp.Format, k batching, ok bool) {
 	for _, f := range wamp.Formats {
 		for _, k := range []batching{unbatched, batchingOf(f)} {

@@ -30,7 +30,7 @@ type inbound struct {
 	r, w               int
 	use                bufferUse
 	want               int          // the buffer size that suits recent traffic
-	small              int          // consecutive reads that used less than want/4
+	small              int          // consecutive reads that used less than a quarter of the target buffer size
 	frame              frame        // the header of the last frame
 	parts              []byte       // the fragments of the current message so far
 	open               bool         // true while a fragmented message is incomplete
@@ -41,7 +41,7 @@ type inbound struct {
 	frames             int          // frames handled since the last read or loop step; see framesAtOnce
 	begun              bool         // the last ReadMessage was interrupted, and the next one continues it
 	free               int          // buffers up to this size are not charged to the memory budget
-	bytesSinceProgress int          // bytes received since conn.progressAt was last updated
+	bytesSinceProgress int          // bytes of a large message received since its progress was last recorded
 	dialed             bool         // true for a client, whose reading goroutine may also write; see deferWrite
 	began              int64        // watcher.now() at the start of the current wait for input, or 0
 	pongsRefilledAt    int64        // when the token bucket for pongs is full again; see mayPong
@@ -242,7 +242,8 @@ func (p *conn) readFrame() ([]byte, error) {
 // milliseconds. It also bounds a step in an event loop.
 const framesAtOnce = 64
 
-// bytesOfFrame weights frames by size for framesAtOnce: every bytesOfFrame bytes of payload add one frame to the count.
+// bytesPerCountedFrame makes a reader of large frames yield the processor sooner: this many bytes of payload count as one
+// more frame toward the limit framesAtOnce.
 const bytesOfFrame = 4 << 10
 
 // countFrame counts a frame, or a message of a batch, before it is handled. After framesAtOnce it yields the processor. In

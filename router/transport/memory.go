@@ -15,8 +15,10 @@ import (
 // conversions and copies that are not charged, and the container must have room for that.
 
 const (
-	freeInHandshake = 4 << 10  // largest read buffer that is not charged before the session is open
-	freeInSession   = readBusy // largest read buffer that is not charged in an open session
+	// maxUnchargedInHandshake is the largest read buffer that is exempt from the memory budget before the session is open.
+	freeInHandshake = 4 << 10
+	// maxUnchargedInSession is the largest read buffer that is exempt from the memory budget in an open session.
+	freeInSession = readBusy
 )
 
 // setMemory sets the router's memory budget, which may be nil, and creates its child budget for received messages.
@@ -233,7 +235,8 @@ func (w *watcher) dropStalled(now int64) {
 			p.dropForMemory()
 		}
 	}
-	// The favored connection may have ended just as it was chosen. It then neither holds memory nor waits for any.
+	// The connection that may exceed the budget may have ended just as it was chosen. It then neither holds memory nor waits
+	// for any.
 	if p := w.favored.Load(); p != nil && p.inputMemory.Load() == 0 && p.memoryWait.Load() == nil {
 		w.favored.CompareAndSwap(p, nil)
 	}

@@ -217,8 +217,8 @@ func (p *conn) Full() bool {
 	return queued > int64(p.cfg.SoftLimit) || queued > backlogFree && usedUp(p.cfg.Memory)
 }
 
-// FarBehind is like Full with a higher threshold, for senders that are slowed down only as a last resort. The threshold is
-// (HardLimit-MaxMessage)/4 while at least half of the router's memory is free.
+// FarBehind reports whether so much output is queued that even senders that are throttled only as a last resort must slow
+// down. The threshold is (HardLimit-MaxMessage)/4 while at least half of the router's memory is free.
 func (p *conn) FarBehind() bool {
 	if !p.Full() {
 		return false

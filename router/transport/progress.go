@@ -47,31 +47,35 @@ type readEvidence struct {
 	written  atomic.Uint32 // total bytes that the socket has accepted; wraps around
 	sampled  uint32        // the value of written at the last check; belongs to the watcher
 	invoked  atomic.Bool   // an INVOCATION was queued that may be unread
-	answered atomic.Bool   // the pong for a markedPing has arrived
+	answered atomic.Bool   // the peer has answered the ping that measures how far it has read
 	progress *progress     // nil while the peer has little to read; belongs to the watcher
 
-	// roundTrips is the number of calls of BeginRoundTrip whose pong has not arrived.
+	// roundTrips counts the pending checks (BeginRoundTrip) that the peer has read all earlier output. Each ends with a
+	// pong.
 	roundTrips atomic.Int32
 }
 
 // progress estimates how far a peer has read. Its times are on the clock of watcher.now.
 type progress struct {
-	acked      uint64 // socket.TCPState.Acked at the last check
+	acked      uint64 // bytes that the peer's TCP had acknowledged at the last check
 	acceptedAt int64  // when the peer last accepted bytes
 	readBy     int64  // when the slowest tolerated peer would have read all accepted bytes
 
-	// calleeBy is like readBy, but covers only calleeUnread and the bytes accepted since the peer's last input. readSince is
-	// conn.readSince at the last check; a change reveals new input.
+	// calleeReadBy is the stricter read deadline for a callee: when the slowest tolerated peer would have read calleeUnread
+	// bytes, plus the bytes accepted since its last input. readSince is conn.readSince at the last check; a change reveals
+	// new input.
 	calleeBy  int64
 	readSince int64
 
-	// pingedAt is when the last markedPing was queued, or else when the estimate began.
+	// pingedAt is when the last ping that measures the peer's reading (markedPing) was queued, or else when the estimate
+	// began.
 	pingedAt int64
 	pingOpen bool
-	// ahead is how many bytes the peer must still accept before the unanswered markedPing. It becomes negative as the peer
-	// accepts bytes behind that ping.
+	// ahead is how many bytes the peer must still accept before it gets the unanswered ping that measures its reading. It
+	// becomes negative as the peer accepts bytes behind that ping.
 	ahead int64
-	// pingBy is when the slowest tolerated peer would reach the unanswered markedPing. Without such a ping it equals readBy.
+	// pingReadBy is when the slowest tolerated peer would reach the unanswered ping that measures its reading. Without such
+	// a ping it equals readBy.
 	pingBy int64
 }
 
@@ -141,8 +145,8 @@ func (g *progress) accept(cfg *Config, now, bytes int64) {
 	g.ahead -= bytes
 }
 
-// confirm shortens the deadlines after the peer has answered a markedPing. Only the bytes behind that ping can still be
-// unread.
+// confirm shortens the read deadlines after a pong has shown that the peer has read all output up to the ping. Only the
+// bytes behind that ping can still be unread.
 func (g *progress) confirm(cfg *Config, now int64) {
 	behind := max(0, -g.ahead) + writeChunk // ahead may have included the accepted part of a blocked write
 	g.readBy = min(g.readBy, now+cfg.timeToRead(behind))
@@ -201,7 +205,8 @@ func (p *conn) sendPing(payload string) {
 	p.sendControl(nil, framePing, []byte(payload))
 }
 
-// notePong records the answer to a markedPing or a roundTripPing, which it recognizes by the pong's payload.
+// notePong records a pong whose payload shows that the peer has read all output up to the ping (markedPing or
+// roundTripPing).
 func (p *conn) notePong(payload []byte) {
 	switch string(payload) {
 	case markedPing:

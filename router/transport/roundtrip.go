@@ -3,7 +3,8 @@ package transport
 // roundTripPing is the payload of a ping whose pong shows that the peer has read all earlier output.
 const roundTripPing = "trip"
 
-// BeginRoundTrip implements contract.RoundTripper.
+// BeginRoundTrip sends a ping, if the peer can be pinged, whose pong shows that the peer has read all earlier output. It
+// implements contract.RoundTripper.
 func (c livenessConn) BeginRoundTrip() {
 	c.p.readEvidence.roundTrips.Add(1)
 	if c.CanPing() {
@@ -11,5 +12,5 @@ func (c livenessConn) BeginRoundTrip() {
 	}
 }
 
-// RoundTripsEnded implements contract.RoundTripper.
+// RoundTripsEnded reports whether the peer has answered all pings of BeginRoundTrip. It implements contract.RoundTripper.
 func (c livenessConn) RoundTripsEnded() bool { return c.p.readEvidence.roundTrips.Load() <= 0 }

@@ -60,7 +60,7 @@ func (p *conn) beginningOfFrame() (payload []byte, deflated bool) {
 	return payload, f.deflated
 }
 
-// setSizes computes handshakeLimit and sessionLimit from HandshakeSize and MaxMessage.
+// setSizes computes the size limits for messages that are received before and after the session opens.
 func (c *Config) setSizes() {
 	c.sessionLimit = sizeLimit{c.MaxMessage, "limits.messageSize"}
 	c.handshakeLimit = c.sessionLimit

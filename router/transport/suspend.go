@@ -43,7 +43,7 @@ type loopReader struct {
 	next     eventloop.Next // when to resume; eventloop.Never unless reading is suspended
 
 	// These fields decide when the connection leaves the loop for Go's poller; see solo.go.
-	large       bool // true if streak counts large messages
+	large       bool // true if streak counts consecutive large messages, not single-message reads
 	streak      uint8
 	streakSince int64       // watcher.now() when the streak began
 	solo        *soloReader // non-nil while the connection waits in Go's poller

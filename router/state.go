@@ -28,10 +28,10 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 		ListHash:  r.node.ListHash(),
 		Sessions:  r.realms.Count(),
 		Minority:  r.node.Minority(),
-		Surplus:   r.surplus(),
+		Surplus:   r.excessRoutersWarning(),
 		Keys:      v1alpha1.KeyFingerprints(r.node.Keys()),
 		KeysError: r.keys.text(),
-		Waiting:   r.waiting(),
+		Waiting:   r.notJoinedReason(),
 		Lookup:    r.lookup(),
 
 		UnknownTokenKeys: r.realms.UnknownTokenKeys(),
@@ -45,8 +45,8 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 	}
 }
 
-// waiting returns the reason why the router has not joined the cluster yet, or "" once it has.
-func (r *Router) waiting() string {
+// notJoinedReason returns the reason why the router has not joined the cluster yet, or "" once it has.
+func (r *Router) notJoinedReason() string {
 	if r.hasJoined() {
 		return ""
 	}
@@ -153,7 +153,7 @@ func (r *Router) watchReadiness() {
 	var refused []v1alpha1.RouterRefusedRegistration
 	for {
 		if time.Since(notified) >= time.Second {
-			if why, found := r.waiting(), r.lookup(); why != waiting || !reflect.DeepEqual(found, lookup) {
+			if why, found := r.notJoinedReason(), r.lookup(); why != waiting || !reflect.DeepEqual(found, lookup) {
 				waiting, lookup, notified = why, found, time.Now()
 				r.admin.Changed(admin.ProcedureKey{})
 			}
@@ -202,9 +202,9 @@ func (r *Router) reportCPUShortage(before string) string {
 	return shortage
 }
 
-// surplus returns a warning if the running routers do not fit the WampCluster's number of replicas (see
+// excessRoutersWarning returns a warning if the running routers do not fit the WampCluster's number of replicas (see
 // cluster.Node.Surplus). It returns "" while the router is still joining, because it then knows only some of the others.
-func (r *Router) surplus() string {
+func (r *Router) excessRoutersWarning() string {
 	if !r.joined.Load() {
 		return ""
 	}
@@ -214,7 +214,7 @@ func (r *Router) surplus() string {
 // reportSurplus returns the current warning about more routers than the WampCluster allows, or "". If the result differs
 // from before, it notifies the state stream and logs any warning.
 func (r *Router) reportSurplus(before string) string {
-	surplus := r.surplus()
+	surplus := r.excessRoutersWarning()
 	if surplus == before {
 		return surplus
 	}

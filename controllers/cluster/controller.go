@@ -78,7 +78,7 @@ type Reconciler struct {
 	foreign     *ssa.Foreign
 	memoryStore memoryStore
 	nodes       *placement.Nodes
-	trials      trials
+	trials      imageTrials
 	// scc detects whether the Kubernetes cluster has OpenShift's security context constraints.
 	scc sccDetector
 	// reportedOwners maps each WampCluster that another operator manages to that operator's name. An entry means that the

@@ -25,21 +25,21 @@ func isOverdue(pod *corev1.Pod, now time.Time) bool {
 	return pod.DeletionTimestamp != nil && len(pod.Finalizers) == 0 && now.Sub(pod.DeletionTimestamp.Time) > deletionOverdue
 }
 
-// isSuspected reports whether a pod is Ready in Kubernetes, although neither the operator nor the reporting routers can
+// isReadyButUnreachable reports whether a pod is Ready in Kubernetes, although neither the operator nor the reporting routers can
 // reach it. Those routers are all in a minority, so the pod may be healthy on the other side of a partition.
-func isSuspected(pod *corev1.Pod, view routerstate.View) bool {
+func isReadyButUnreachable(pod *corev1.Pod, view routerstate.View) bool {
 	return isReady(pod) && pod.DeletionTimestamp == nil && isCutOff(view, pod.Name)
 }
 
 // operatorMayBeCutOff reports whether the operator may be on the minority side of a network partition. That is the case if
-// some unreachable pod is still Ready (see isSuspected), and the unreachable routers that are not marked as lost could form
+// some unreachable pod is still Ready (see isReadyButUnreachable), and the unreachable routers that are not marked as lost could form
 // a majority.
 func operatorMayBeCutOff(s *scope) bool {
 	suspected := false
 	silent := 0
 	for i := range s.pods {
 		pod := &s.pods[i]
-		suspected = suspected || isSuspected(pod, s.view)
+		suspected = suspected || isReadyButUnreachable(pod, s.view)
 		if routerRuns(pod) && !hasState(s.view.Replicas[pod.Name]) && !lostrouters.Lost(pod) {
 			silent++
 		}
@@ -74,7 +74,7 @@ func lostRouters(s *scope) *conditions.State {
 	for i := range s.pods {
 		pod := &s.pods[i]
 		switch {
-		case isOverdue(pod, s.now) || isSuspected(pod, s.view) || lostrouters.Lost(pod):
+		case isOverdue(pod, s.now) || isReadyButUnreachable(pod, s.view) || lostrouters.Lost(pod):
 			lost = append(lost, pod)
 		case hasState(s.view.Replicas[pod.Name]):
 			reached = append(reached, pod)
@@ -90,7 +90,7 @@ func lostRouters(s *scope) *conditions.State {
 		switch {
 		case wait > 0 && !onLargerSide:
 			s.requeueAfter(wait)
-		case !isSuspected(pod, s.view):
+		case !isReadyButUnreachable(pod, s.view):
 			dead = append(dead, pod)
 		}
 	}

@@ -25,7 +25,7 @@ import (
 func partitioned(routers string) *scope {
 	s := &scope{name: types.NamespacedName{Name: "demo"}, now: time.Now(), memory: &memory{routers: int32(len(routers))}}
 	s.memory.compiled = &snapshot.Snapshot{Hash: "h"}
-	s.memory.scale.informed = map[types.UID]bool{}
+	s.memory.scale.podsWithSize = map[types.UID]bool{}
 	s.view = routerstate.View{Reachability: routerstate.Reachable, Replicas: map[string]routerstate.Replica{}}
 	var members []string
 	for i, letter := range routers {
@@ -52,7 +52,7 @@ func partitioned(routers string) *scope {
 				ready, {Type: corev1.ContainersReady, Status: corev1.ConditionTrue},
 			}},
 		})
-		s.memory.scale.informed[types.UID(name)] = true
+		s.memory.scale.podsWithSize[types.UID(name)] = true
 		switch letter {
 		case 'S', 'm':
 			replica := serving("h")

@@ -84,8 +84,8 @@ type podState struct {
 	problem string
 	// stuck is true if the pod cannot start until a user changes something.
 	stuck bool
-	// stalled is true if the pod's router was ready, has not been restarted since, and is no longer ready.
-	stalled bool
+	// becameUnready is true if the pod's router was ready, has not been restarted since, and is no longer ready.
+	becameUnready bool
 }
 
 // awaitsFirstReport reports whether the operator still waits for the first state report of any ready router.
@@ -162,7 +162,7 @@ func (o observation) unreadyMessage() string {
 		if isInMinority(o.view.Replicas[p.name]) {
 			return o.minorityMessage()
 		}
-		if first == "" && p.stalled {
+		if first == "" && p.becameUnready {
 			first = fmt.Sprintf("The router of pod %s fails its readiness probe: check its CPU, its log and node %s.", p.name, p.node)
 		}
 		if first == "" {
@@ -243,7 +243,7 @@ func podStates(pods []corev1.Pod, firstReconcile time.Time) (out []podState) {
 		text, stuck := podProblem(pod)
 		out = append(out, podState{
 			name: pod.Name, ip: pod.Status.PodIP, ready: isReady(pod), fresh: pod.CreationTimestamp.After(firstReconcile), problem: text, stuck: stuck,
-			node: pod.Spec.NodeName, stalled: isStalled(pod),
+			node: pod.Spec.NodeName, becameUnready: hasBecomeUnready(pod),
 		})
 	}
 	return out
@@ -255,8 +255,8 @@ func isReady(pod *corev1.Pod) bool {
 	})
 }
 
-// isStalled reports whether the containers of a pod became unready after the router had started.
-func isStalled(pod *corev1.Pod) bool {
+// hasBecomeUnready reports whether the containers of a pod became unready after the router had started.
+func hasBecomeUnready(pod *corev1.Pod) bool {
 	for _, c := range pod.Status.Conditions {
 		if c.Type != corev1.ContainersReady || c.Status != corev1.ConditionFalse {
 			continue

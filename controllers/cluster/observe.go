@@ -47,10 +47,10 @@ func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 	return nil
 }
 
-// reviewSnapshot requests a new compilation of the snapshot in two cases. Either the last router has stopped serving a
+// recompileIfNeeded requests a new compilation of the snapshot in two cases. Either the last router has stopped serving a
 // removed realm, so that another namespace may use its name. Or the set of fields and values that routers refuse has
 // changed.
-func (r *Reconciler) reviewSnapshot(_ context.Context, s *scope) error {
+func (r *Reconciler) recompileIfNeeded(_ context.Context, s *scope) error {
 	if released := r.snapshots().ReleaseRealms(s.name, runningHashes(s)); r.updateUnsupported(s) || released {
 		s.memory.dirty.Store(true)
 		s.requeueAfter(throttleMin)

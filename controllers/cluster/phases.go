@@ -39,7 +39,7 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	published := run(r.publishSnapshot, writable, compiled)
 	tokenKnown := run(r.readAdminToken)
 	watched := run(r.watchRouters, tokenKnown)
-	run(r.reviewSnapshot, watched, compiled, published || paused)
+	run(r.recompileIfNeeded, watched, compiled, published || paused)
 	rotated := run(r.rotateGossipKey, watched, keysCopied)
 	run(r.refreshVolumes, watched, published)
 	run(r.completeRestore, paused)

@@ -124,19 +124,19 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	beginsTrial := untried && s.decision.conditional && isReady(pod)
+	beginsTrial := untried && s.decision.needsStartChecks && isReady(pod)
 	if beginsTrial {
 		r.trials.startMu.Lock()
 		defer r.trials.startMu.Unlock()
 	}
-	if untried && s.decision.conditional {
+	if untried && s.decision.needsStartChecks {
 		view.trial, err = r.awaitedTrial(ctx, s)
 		if err != nil {
 			return err
 		}
 		s.decision = decide(view)
 	}
-	if s.decision.conditional {
+	if s.decision.needsStartChecks {
 		view.obstacle = r.updateObstacle(ctx, s, set, pod)
 		s.decision = decide(view)
 	}

@@ -59,7 +59,7 @@ type decision struct {
 	needsUser bool
 	// needsStartChecks is true if the pod may be stopped only after two further checks that its replacement will start: the
 	// canary test of a new default image, and a dry run of the replacement pod.
-	conditional bool
+	needsStartChecks bool
 }
 
 // isRoutine reports whether the decision is a normal step of a rolling update, which needs no attention.
@@ -225,7 +225,7 @@ func (v rolloutView) unlessBlocked(p rolloutPod, stop decision) decision {
 	case v.obstacle.Message != "":
 		return v.awaitCapacity(p)
 	}
-	stop.conditional = true
+	stop.needsStartChecks = true
 	return stop
 }
 

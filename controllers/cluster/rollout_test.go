@@ -283,7 +283,7 @@ func TestHeldPodDoesNotShieldOneThatNeverRan(t *testing.T) {
 	v.pods[0] = rolloutPod{name: "pending", outdated: true}
 	v.pods[1] = rolloutPod{name: "restarting", outdated: true, hasRun: true}
 	got := decide(v)
-	if got.pod != "pending" || got.conditional {
+	if got.pod != "pending" || got.needsStartChecks {
 		t.Errorf("got %+v", got)
 	}
 }

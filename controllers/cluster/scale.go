@@ -32,13 +32,13 @@ type scaleState struct {
 	// published is the number of routers among which a majority is counted, according to the last snapshot that the operator
 	// tried to write. Even a failed write may have been stored.
 	published scaling.Count
-	// announcing is true from a change of the cluster size (the number of routers among which a majority is counted) until
+	// sizeChangePending is true from a change of the cluster size (the number of routers among which a majority is counted) until
 	// the routers have loaded the snapshot with the new size.
-	announcing bool
+	sizeChangePending bool
 	// podsWithSize is the set of pods whose routers have confirmed that they count their majority among confirmedSize
 	// routers. A pod stays in the set when it becomes unreachable, because its router keeps using that number.
-	informed     map[types.UID]bool
-	informedSize int32
+	podsWithSize  map[types.UID]bool
+	confirmedSize int32
 	// lastJoined measures how long the newest router has been connected to the others without being among the routers from
 	// which the majority is computed.
 	lastJoined conditionTimer
@@ -65,12 +65,12 @@ func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 		return nil
 	}
 	m := &s.memory.scale
-	recordInformed(s)
+	recordPodsWithSize(s)
 	state := scaling.State{
 		Desired:    desired,
 		Size:       int(m.size),
 		Count:      int(s.memory.routers),
-		Announcing: m.announcing,
+		Announcing: m.sizeChangePending,
 		Pods:       scalingPods(s),
 	}
 	isNew := func(p scaling.Pod) bool { return p.Number >= state.Count && p.Joined }
@@ -80,22 +80,22 @@ func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 	}
 	s.step = scaling.Next(state)
 	changed := s.step.Count != state.Count && state.Count != 0
-	m.announcing = changed || m.announcing && s.step.Wait != scaling.Done
+	m.sizeChangePending = changed || m.sizeChangePending && s.step.Wait != scaling.Done
 	return nil
 }
 
-// recordInformed records which routers have loaded a snapshot with the current cluster size.
-func recordInformed(s *scope) {
+// recordPodsWithSize records which routers have loaded a snapshot with the current cluster size.
+func recordPodsWithSize(s *scope) {
 	m := &s.memory.scale
 	informed := map[types.UID]bool{}
 	for i := range s.pods {
 		pod := &s.pods[i]
 		replica := s.view.Replicas[pod.Name]
 		current := hasState(replica) && s.memory.compiled != nil && replica.State.Documents.Hash == s.memory.compiled.Hash
-		informed[pod.UID] = current || m.informed[pod.UID] && m.informedSize == s.memory.routers
+		informed[pod.UID] = current || m.podsWithSize[pod.UID] && m.confirmedSize == s.memory.routers
 	}
-	m.informed = informed
-	m.informedSize = s.memory.routers
+	m.podsWithSize = informed
+	m.confirmedSize = s.memory.routers
 }
 
 // restoreScale initializes the scaling state from the StatefulSet and the published snapshot, so that a restarted operator
@@ -171,7 +171,7 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 			Number:    number,
 			Scheduled: pod.Spec.NodeName != "",
 			Runs:      routerRuns(pod) || hasState(replica), // a router may report before its pod's status shows it running
-			Current:   s.memory.scale.informed[pod.UID],
+			Current:   s.memory.scale.podsWithSize[pod.UID],
 			Stopping:  !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
 			Lost:      lostrouters.Lost(pod) || isOverdue(pod, s.now),
 		}

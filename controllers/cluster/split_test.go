@@ -49,7 +49,7 @@ func TestAdviceFitsTheCause(t *testing.T) {
 		}, "No report from demo-1, demo-2"},
 		"a router has just stalled": {func(o *observation) { members(o, "demo-0 demo-1", "demo-0 demo-1", all) }, "demo-2, which may be stalled"},
 		"a stalled router is not ready": {func(o *observation) {
-			o.pods[2] = podState{name: "demo-2", node: "node3", stalled: true}
+			o.pods[2] = podState{name: "demo-2", node: "node3", becameUnready: true}
 			delete(o.view.Replicas, "demo-2")
 		}, "fails its readiness probe"},
 		"a split": {func(o *observation) { members(o, "demo-0 demo-1", "demo-0 demo-1", "demo-2") }, "ports 7946"},

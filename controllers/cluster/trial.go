@@ -38,8 +38,8 @@ const (
 	failedTrialWait = 10 * time.Second
 )
 
-// trials coordinates the reconciles of all WampClusters, so that only one at a time tries out a new default image.
-type trials struct {
+// imageTrials coordinates the reconciles of all WampClusters, so that only one at a time tries out a new default image.
+type imageTrials struct {
 	// startMu ensures that two WampClusters cannot both become the canary for a new default image. It is held from the
 	// decision to test the image until the first router has been stopped.
 	startMu sync.Mutex
@@ -50,7 +50,7 @@ type trials struct {
 	begun map[types.UID]time.Time
 }
 
-func (t *trials) begin(cluster types.UID, now time.Time) {
+func (t *imageTrials) begin(cluster types.UID, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.begun == nil {
@@ -59,7 +59,7 @@ func (t *trials) begin(cluster types.UID, now time.Time) {
 	t.begun[cluster] = now.UTC().Truncate(time.Second)
 }
 
-func (t *trials) forget(cluster types.UID) {
+func (t *imageTrials) forget(cluster types.UID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.begun, cluster)
@@ -134,7 +134,7 @@ func (r *Reconciler) isUntried(ctx context.Context, s *scope, set *appsv1.Statef
 
 // awaitedTrial returns the other WampCluster that must try out the default image before this one uses it, or nil.
 func (r *Reconciler) awaitedTrial(ctx context.Context, s *scope) (*trial.Cluster, error) {
-	others, err := r.otherTrials(ctx, s)
+	others, err := r.otherImageTrials(ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -145,9 +145,9 @@ func (r *Reconciler) awaitedTrial(ctx context.Context, s *scope) (*trial.Cluster
 	return trial.Awaited(others, !canSpareRouter(s.cluster) && !overdue), nil
 }
 
-// otherTrials returns, for each other WampCluster that this operator manages, the state of its canary test of the default
+// otherImageTrials returns, for each other WampCluster that this operator manages, the state of its canary test of the default
 // router image.
-func (r *Reconciler) otherTrials(ctx context.Context, s *scope) ([]trial.Cluster, error) {
+func (r *Reconciler) otherImageTrials(ctx context.Context, s *scope) ([]trial.Cluster, error) {
 	var clusters v1alpha1.WampClusterList
 	err := r.Client.List(ctx, &clusters, client.UnsafeDisableDeepCopy)
 	if err != nil {

@@ -99,7 +99,7 @@ func TestNarrowedPermissionsAreNamed(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	shop.Generation++
-	for i := range maxRemarks + 1 {
+	for i := range maxListedWarnings + 1 {
 		shop.Spec.Roles[0].Permissions = append(shop.Spec.Roles[0].Permissions, v1alpha1.Permission{URI: fmt.Sprintf("com..private%d", i), Match: v1alpha1.PatternWildcard, Allow: []v1alpha1.Action{}})
 	}
 	for range 2 { // decided anew, and remembered

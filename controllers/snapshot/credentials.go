@@ -182,7 +182,7 @@ func resolved(o *item, secrets Secrets, denied []string) conditions.State {
 	for _, r := range o.references {
 		if why, message := r.problem(secrets[r.secret]); why != "" {
 			reason, logins = cmp.Or(reason, why), logins || r.consequence == ""
-			sentences = append(sentences, r.affected()+": "+message)
+			sentences = append(sentences, r.failurePrefix()+": "+message)
 		}
 	}
 	stale := staleIssuers(o.references, secrets)
@@ -213,8 +213,8 @@ func staleIssuers(refs []reference, secrets Secrets) (sentences []string) {
 	return slices.Compact(sentences)
 }
 
-// affected returns the start of a status message: which log-in, webhook or HTTP service fails without the referenced value.
-func (r reference) affected() string {
+// failurePrefix returns the start of a status message: which log-in, webhook or HTTP service fails without the referenced value.
+func (r reference) failurePrefix() string {
 	switch {
 	case r.consequence != "":
 		return r.consequence

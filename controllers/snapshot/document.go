@@ -81,8 +81,8 @@ func newDocument(object client.Object, kind string) document {
 	return d
 }
 
-// maxRemarks is the most entries in each list of warnings in a WampRealm's Accepted message.
-const maxRemarks = 8
+// maxListedWarnings is the most entries in each list of warnings in a WampRealm's Accepted message.
+const maxListedWarnings = 8
 
 // realmWarnings returns the warnings to append to a WampRealm's Accepted message, or "" for other kinds. They name
 // permission rules that narrow other rules, URIs that look like patterns but are not, and clients for which {authid} does
@@ -96,13 +96,13 @@ func realmWarnings(object client.Object) string {
 	for _, found := range slices.Concat(ownuris.PatternWarnings(&realm.Spec), ownuris.Warnings(&realm.Spec)) {
 		warnings = append(warnings, found.Field+": "+found.Text)
 	}
-	return remark("Its permissions", realm.NarrowedPermissions()) + remark("Warning", warnings)
+	return formatWarnings("Its permissions", realm.NarrowedPermissions()) + formatWarnings("Warning", warnings)
 }
 
-// remark formats the first maxRemarks items as " TITLE: A; B.", or returns "" if there are none.
-func remark(title string, items []string) string {
-	if more := len(items) - maxRemarks; more > 0 {
-		items = append(items[:maxRemarks], fmt.Sprintf("and %d more, which wamp-router check names", more))
+// formatWarnings formats the first maxListedWarnings items as " TITLE: A; B.", or returns "" if there are none.
+func formatWarnings(title string, items []string) string {
+	if more := len(items) - maxListedWarnings; more > 0 {
+		items = append(items[:maxListedWarnings], fmt.Sprintf("and %d more, which wamp-router check names", more))
 	}
 	if len(items) == 0 {
 		return ""

@@ -17,7 +17,7 @@ func (s *Snapshot) fitContent() {
 		return
 	}
 	oldestFirst := slices.SortedStableFunc(slices.Values(s.items), func(a, b *item) int { return a.created.Compare(b.created) })
-	s.shed("bytes of realms and procedures", v1alpha1.MaxSnapshotParts*MaxBytes, oldestFirst, func(o *item) int { return len(o.content) }, func(kept []*item) bool {
+	s.refuseUntilFits("bytes of realms and procedures", v1alpha1.MaxSnapshotParts*MaxBytes, oldestFirst, func(o *item) int { return len(o.content) }, func(kept []*item) bool {
 		return v1alpha1.SnapshotFits(v1alpha1.SplitSnapshot(s.contentOf(kept), MaxBytes), MaxBytes)
 	})
 }
@@ -29,7 +29,7 @@ func (s *Snapshot) fitCredentials(salt string, secrets Secrets) {
 		return
 	}
 	size := func(o *item, counted map[valueRef]bool) int { return credentialBytes(o, secrets, counted) }
-	s.shedLargest("bytes of values of Secrets and keys of issuers", MaxBytes, size, func(kept []*item) bool {
+	s.refuseLargest("bytes of values of Secrets and keys of issuers", MaxBytes, size, func(kept []*item) bool {
 		return len(credentials(salt, secretKeys(kept), secrets)) <= MaxBytes
 	})
 	s.Credentials = credentials(salt, s.References(), secrets)
@@ -46,7 +46,7 @@ func (s *Snapshot) fitSecrets() {
 	if fits(s.items) {
 		return
 	}
-	s.shedLargest("Secrets", maxSecrets, func(o *item, counted map[valueRef]bool) int {
+	s.refuseLargest("Secrets", maxSecrets, func(o *item, counted map[valueRef]bool) int {
 		before := len(counted)
 		for _, r := range o.references {
 			counted[valueRef{secret: r.secret}] = true
@@ -58,7 +58,7 @@ func (s *Snapshot) fitSecrets() {
 // refuseLargest removes objects from the snapshot until fits accepts the rest. It starts with the largest objects of the
 // namespace with the highest usage. Secrets and values that objects share are charged only once: size must return an
 // object's usage without the entries in counted, and add the object's entries to counted.
-func (s *Snapshot) shedLargest(unit string, limit int, size func(o *item, counted map[valueRef]bool) int, fits func(kept []*item) bool) {
+func (s *Snapshot) refuseLargest(unit string, limit int, size func(o *item, counted map[valueRef]bool) int, fits func(kept []*item) bool) {
 	alone := map[*item]int{}
 	var smallestFirst []*item
 	for _, o := range s.items {
@@ -68,7 +68,7 @@ func (s *Snapshot) shedLargest(unit string, limit int, size func(o *item, counte
 	}
 	slices.SortStableFunc(smallestFirst, func(a, b *item) int { return cmp.Or(alone[a]-alone[b], a.created.Compare(b.created)) })
 	counted := map[valueRef]bool{}
-	s.shed(unit, limit, smallestFirst, func(o *item) int { return size(o, counted) }, fits)
+	s.refuseUntilFits(unit, limit, smallestFirst, func(o *item) int { return size(o, counted) }, fits)
 }
 
 // secretOverhead is the number of bytes that each Secret adds to the credentials file, apart from its namespace, name and
@@ -93,10 +93,10 @@ func credentialBytes(o *item, secrets Secrets, counted map[valueRef]bool) (size 
 	return size
 }
 
-// shed refuses candidates until fits accepts the remaining objects. Each time it refuses the last candidate of the namespace
+// refuseUntilFits refuses candidates until fits accepts the remaining objects. Each time it refuses the last candidate of the namespace
 // with the highest usage. So a namespace can use the capacity that others leave, and loses nothing while another namespace
 // uses more.
-func (s *Snapshot) shed(unit string, limit int, candidates []*item, size func(*item) int, fits func(kept []*item) bool) {
+func (s *Snapshot) refuseUntilFits(unit string, limit int, candidates []*item, size func(*item) int, fits func(kept []*item) bool) {
 	used := map[string]int{}
 	level := map[*item]int{} // the namespace's cumulative usage up to and including each object
 	for _, o := range candidates {

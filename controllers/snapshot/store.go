@@ -30,7 +30,7 @@ type history struct {
 	latest *Snapshot
 	// entriesChangedAt is the last time at which compiling the snapshot gave a new or changed result for any realm,
 	// procedure or service.
-	decided time.Time
+	entriesChangedAt time.Time
 	// published maps the hash of each recent snapshot to its contents. order lists these hashes, oldest first.
 	published map[string]contents
 	order     []string
@@ -98,7 +98,7 @@ func (st *Store) decide(cluster types.NamespacedName, s *Snapshot) ([]ObjectKey,
 	}
 	p.latest = s
 	if len(changed) > 0 {
-		p.decided = time.Now()
+		p.entriesChangedAt = time.Now()
 	}
 	return changed, st.subscribers
 }
@@ -220,7 +220,7 @@ func (st *Store) Decided(cluster types.NamespacedName) time.Time {
 	st.mu.RLock()
 	defer st.mu.RUnlock()
 	if p := st.clusters[cluster]; p != nil {
-		return p.decided
+		return p.entriesChangedAt
 	}
 	return time.Time{}
 }

@@ -34,7 +34,7 @@ func (k *craKey) readDerivation(answer map[string]any) (err error) {
 	if k.keyLength, err = intField(answer, "keylen", 32, maxCRAKeyLength); err != nil {
 		return err
 	}
-	k.plain = k.iterations <= maxPlainIterations && !Derived(string(k.secret), int(k.keyLength))
+	k.isPassword = k.iterations <= maxPlainIterations && !Derived(string(k.secret), int(k.keyLength))
 	return nil
 }
 

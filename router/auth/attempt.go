@@ -57,7 +57,7 @@ type Attempt struct {
 // Admit returns the identity of a client, or why it is refused: a *Refusal, or the error of
 // Challenge. It uses the first of the client's methods that the realm supports for it.
 func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
-	if id, presented, err := r.admitPresented(ctx, a); presented {
+	if id, presented, err := r.admitByRequestToken(ctx, a); presented {
 		return id, err
 	}
 	methods := a.Methods
@@ -120,7 +120,7 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	}
 	switch open {
 	case "":
-		return Identity{}, unmatched(methods, missing)
+		return Identity{}, noMatchingMethod(methods, missing)
 	case Certificate:
 		return Identity{}, a.deniedCertificate()
 	}

@@ -56,9 +56,9 @@ type authenticator struct {
 	cra    craKey
 	warn   func(message string)
 	warned atomic.Bool
-	// plain is true if the authenticator last returned a password and a salt, so that the router had to derive the key. It
+	// returnsPasswords is true if the authenticator last returned a password and a salt, so that the router had to derive the key. It
 	// then derives a key for unknown names too, so that timing does not reveal them.
-	plain atomic.Bool
+	returnsPasswords atomic.Bool
 	// waiting is how many clients wait for the authenticator to be registered.
 	waiting atomic.Int64
 }
@@ -122,9 +122,9 @@ type verdict struct {
 	storedCredentials
 }
 
-// ask calls the authenticator for a client, and parses the answer. The error is a *Refusal to send to the client. Its field
+// askAuthenticator calls the authenticator for a client, and parses the answer. The error is a *Refusal to send to the client. Its field
 // Denied is true if the authenticator refused.
-func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *Attempt, ticket *string) (*verdict, error) {
+func (r *Realm) askAuthenticator(ctx context.Context, by *authenticator, method string, a *Attempt, ticket *string) (*verdict, error) {
 	if a.Caller == nil {
 		return nil, failed(ErrUnreachable, "the authenticator is not reachable")
 	}
@@ -157,7 +157,7 @@ func (r *Realm) ask(ctx context.Context, by *authenticator, method string, a *At
 	case err != nil:
 		return nil, denied()
 	}
-	v, err := r.verdict(by, method, a, args, kwargs)
+	v, err := r.parseVerdict(by, method, a, args, kwargs)
 	if errors.As(err, &refusal) {
 		return nil, refusal
 	}
@@ -248,9 +248,9 @@ func (by *authenticator) awaitRetry(ctx context.Context, until time.Time) bool {
 	}
 }
 
-// verdict parses an authenticator's answer, which is the name of a role or a dictionary. The error is a *Refusal if the
+// parseVerdict parses an authenticator's answer, which is the name of a role or a dictionary. The error is a *Refusal if the
 // client may learn the reason.
-func (r *Realm) verdict(by *authenticator, method string, a *Attempt, args []any, kwargs map[string]any) (*verdict, error) {
+func (r *Realm) parseVerdict(by *authenticator, method string, a *Attempt, args []any, kwargs map[string]any) (*verdict, error) {
 	answer := map[string]any{}
 	maps.Copy(answer, kwargs)
 	if len(args) > 0 {
@@ -335,7 +335,7 @@ func (r *Realm) joinedRealm(by *authenticator, a *Attempt, answered any) (*Realm
 func (v *verdict) identity(a *Attempt, method string) Identity {
 	id := Identity{
 		Realm: v.realm, AuthID: orElse(v.authID, orElse(a.name(), a.Guest)), Method: method, Provider: dynamic, Role: v.role, Extra: v.extra,
-		Attributes: v.attributes, basis: &loginBasis{vouched: v.vouchesForName(a, method)},
+		Attributes: v.attributes, basis: &loginBasis{authIDVerified: v.vouchesForName(a, method)},
 	}
 	if fields := v.attributeFields; len(fields) > 0 {
 		id.basis.recheck = func(now *Realm) bool { return now.authenticators[method].hasAttributeFields(fields) }
@@ -345,7 +345,7 @@ func (v *verdict) identity(a *Attempt, method string) Identity {
 
 // admitAnonymousDynamic authenticates an anonymous client by an authenticator.
 func (r *Realm) admitAnonymousDynamic(ctx context.Context, a *Attempt, by *authenticator) (Identity, error) {
-	v, err := r.ask(ctx, by, Anonymous, a, nil)
+	v, err := r.askAuthenticator(ctx, by, Anonymous, a, nil)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -364,7 +364,7 @@ func (r *Realm) admitDynamic(ctx context.Context, method string, a *Attempt) (Id
 		if err != nil {
 			return Identity{}, err
 		}
-		v, err := r.ask(ctx, by, Ticket, a, &ticket)
+		v, err := r.askAuthenticator(ctx, by, Ticket, a, &ticket)
 		if err != nil {
 			return Identity{}, err
 		}
@@ -376,9 +376,9 @@ func (r *Realm) admitDynamic(ctx context.Context, method string, a *Attempt) (Id
 	p := r.decoy(a.name(), method)
 	if method == WampCRA {
 		p.cra = r.decoyCRA(a.name(), &by.cra)
-		p.cra.plain = by.plain.Load()
+		p.cra.isPassword = by.returnsPasswords.Load()
 	}
-	v, err := r.ask(ctx, by, method, a, nil)
+	v, err := r.askAuthenticator(ctx, by, method, a, nil)
 	var refusal *Refusal
 	switch {
 	case errors.As(err, &refusal) && !refusal.Denied:
@@ -394,7 +394,7 @@ func (r *Realm) admitDynamic(ctx context.Context, method string, a *Attempt) (Id
 		}
 		if method == WampCRA {
 			by.checkDerivation(v.cra)
-			by.plain.Store(v.cra.plain)
+			by.returnsPasswords.Store(v.cra.isPassword)
 		}
 	}
 	var ok bool

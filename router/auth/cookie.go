@@ -39,7 +39,7 @@ func (r *Realm) admitByCookie(ctx context.Context, claimed *Attempt, by *authent
 	if a.OnCookie != nil {
 		a.OnCookie(value)
 	}
-	v, err := r.ask(ctx, by, Ticket, &a, &value)
+	v, err := r.askAuthenticator(ctx, by, Ticket, &a, &value)
 	switch {
 	case err != nil:
 		return Identity{}, err

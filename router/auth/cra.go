@@ -16,13 +16,13 @@ type craKey struct {
 	secret                []byte
 	salt                  string // empty: not salted
 	iterations, keyLength int64
-	// plain is set when secret is the password, from which the key must be derived.
-	plain bool
+	// isPassword is set when secret is the password, from which the key must be derived.
+	isPassword bool
 }
 
 // hmacKey returns the key that signs challenges. It derives the key from the password if necessary.
 func (k *craKey) hmacKey() []byte {
-	if !k.plain || k.salt == "" {
+	if !k.isPassword || k.salt == "" {
 		return k.secret
 	}
 	key, err := DeriveCRA(string(k.secret), v1alpha1.CRASalt{Salt: k.salt, Iterations: int32(k.iterations), KeyLength: int32(k.keyLength)})

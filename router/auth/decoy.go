@@ -64,7 +64,7 @@ func (r *Realm) decoy(name, method string) *principal {
 func (r *Realm) decoyCRA(name string, like *craKey) *craKey {
 	return &craKey{
 		secret: r.decoySecret("wampcra", name), salt: fakeSalt(like.salt, r.decoySecret("wampcra salt", name)),
-		iterations: like.iterations, keyLength: like.keyLength, plain: like.plain,
+		iterations: like.iterations, keyLength: like.keyLength, isPassword: like.isPassword,
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 // ProvenAuthID returns the authid if the client has proved it, and "" if it was generated or if the client was free
 // to choose it.
 func (id Identity) ProvenAuthID() string {
-	if id.Provider == dynamic && id.basisOrZero().vouched || id.Provider != dynamic && id.Method != Anonymous {
+	if id.Provider == dynamic && id.basisOrZero().authIDVerified || id.Provider != dynamic && id.Method != Anonymous {
 		return id.AuthID
 	}
 	return ""

@@ -30,7 +30,7 @@ func (r *Role) AllowsPattern(action Action, match wamp.Match, uri string) bool {
 			return false
 		}
 	}
-	prefixes, wildcards := r.prefixesOn(action, match, uri), r.wildcardsOn(action, match, uri)
+	prefixes, wildcards := r.decideByPrefixes(action, match, uri), r.decideByWildcards(action, match, uri)
 	if r.wildcardFirst && wildcards != undecided {
 		return wildcards == allowed
 	}
@@ -61,7 +61,7 @@ func decide(overlaps, covers, allows bool) patternDecision {
 	return undecided
 }
 
-func (r *Role) prefixesOn(action Action, match wamp.Match, uri string) patternDecision {
+func (r *Role) decideByPrefixes(action Action, match wamp.Match, uri string) patternDecision {
 	for i := range r.prefix {
 		q := &r.prefix[i]
 		var overlaps, covers bool
@@ -78,7 +78,7 @@ func (r *Role) prefixesOn(action Action, match wamp.Match, uri string) patternDe
 	return undecided
 }
 
-func (r *Role) wildcardsOn(action Action, match wamp.Match, uri string) patternDecision {
+func (r *Role) decideByWildcards(action Action, match wamp.Match, uri string) patternDecision {
 	if len(r.wildcard) == 0 {
 		return undecided
 	}

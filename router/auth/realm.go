@@ -12,13 +12,13 @@ import (
 
 // Realm is the compiled access rules of one realm. It does not change.
 type Realm struct {
-	name       string
-	crossbar   bool
-	ownIDs     bool
-	http       bool
-	roles      map[string]*Role
-	anonymous  *Role // nil when anonymous clients are not admitted
-	principals map[string]*principal
+	name          string
+	crossbar      bool
+	perSessionIDs bool
+	http          bool
+	roles         map[string]*Role
+	anonymous     *Role // nil when anonymous clients are not admitted
+	principals    map[string]*principal
 	// order lists the principals in the order of their declaration. The fake principal for an unknown name imitates one of
 	// them. byKey maps cryptosign public keys to principals.
 	order []*principal
@@ -87,7 +87,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 		authenticators: map[string]*authenticator{}, offered: map[string]bool{}, warn: with.Warn, warned: new(sync.Map),
 	}
 	realm.attributeNames = grants.DeclaredAttributes(r)
-	realm.ownIDs = r.Spec.IDs == v1alpha1.IDsPerSession || r.Spec.IDs == "" && realm.crossbar
+	realm.perSessionIDs = r.Spec.IDs == v1alpha1.IDsPerSession || r.Spec.IDs == "" && realm.crossbar
 	for i := range r.Spec.Roles {
 		served := ownuris.EffectiveRole(r.Spec.Roles[i])
 		role := compileRole(&served)
@@ -119,7 +119,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 func (r *Realm) Crossbar() bool { return r != nil && r.crossbar }
 
 // OwnIDs reports whether each session gets its own registration and subscription ids. It is false for a nil Realm.
-func (r *Realm) OwnIDs() bool { return r != nil && r.ownIDs }
+func (r *Realm) OwnIDs() bool { return r != nil && r.perSessionIDs }
 
 // HTTP reports whether the realm can be used by HTTP requests. It is false for a nil Realm.
 func (r *Realm) HTTP() bool { return r != nil && r.http }
@@ -175,8 +175,8 @@ type Identity struct {
 type loginBasis struct {
 	// issuer has verified the client's token. It is nil without a token.
 	issuer *issuer
-	// vouched is true if an authenticator has verified Identity.AuthID.
-	vouched bool
+	// authIDVerified is true if an authenticator has verified Identity.AuthID.
+	authIDVerified bool
 	// ownsCredential reports whether the client's key or certificate still belongs to the principal.
 	ownsCredential func(p *principal) bool
 	// recheck reports whether the realm r still accepts the client's token or signature, or reads the same attributes from

@@ -42,9 +42,9 @@ func failed(cause error, format string, args ...any) error {
 	return &Refusal{URI: wamp.ErrAuthenticationFailed, Message: fmt.Sprintf(format, args...), Cause: cause}
 }
 
-// unmatched returns the refusal for a client that offers no usable method. If HELLO only lacked a detail of a supported
+// noMatchingMethod returns the refusal for a client that offers no usable method. If HELLO only lacked a detail of a supported
 // method, missing is the message that says so.
-func unmatched(methods []string, missing string) error {
+func noMatchingMethod(methods []string, missing string) error {
 	switch {
 	case missing != "":
 		return &Refusal{URI: wamp.ErrAuthenticationRequired, Message: missing}

@@ -27,7 +27,7 @@ func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Ide
 	if a.AuthID != "" {
 		return r.Admit(ctx, a)
 	}
-	if id, presented, err := r.admitPresented(ctx, a); presented {
+	if id, presented, err := r.admitByRequestToken(ctx, a); presented {
 		return id, err
 	}
 	digest := sha256.Sum256([]byte(ticket))

@@ -32,7 +32,7 @@ type Role struct {
 	templated []v1alpha1.Permission
 	// unfilled handles the permissions with {attribute:NAME} while that placeholder has no value. It is nil if there are no
 	// such permissions.
-	unfilled *unfilled
+	unfilled *missingAttributeRules
 
 	// registrable is this role without its permissions on wamp.* URIs, or nil if it has none. Registrations of patterns are
 	// checked against it.
@@ -45,11 +45,11 @@ type prefixPermission struct {
 }
 
 type wildcardPermission struct {
-	uri        string
-	components []string // "" matches any component
-	head       int      // number of components before the first wildcard
-	literal    int      // total number of literal components
-	allow      Action
+	uri             string
+	components      []string // "" matches any component
+	leadingLiterals int      // number of components before the first wildcard
+	literal         int      // total number of literal components
+	allow           Action
 }
 
 func compileRole(r *v1alpha1.Role) *Role {
@@ -71,7 +71,7 @@ func compileRole(r *v1alpha1.Role) *Role {
 		}
 	}
 	role := &Role{Name: r.Name, trust: r.TrustLevel, exact: exact, templated: own}
-	role.unfilled = newUnfilled(role)
+	role.unfilled = newMissingAttributeRules(role)
 	for uri, allow := range prefixes {
 		role.prefix = append(role.prefix, prefixPermission{uri, allow})
 	}
@@ -88,7 +88,7 @@ func comparePrefixes(a, b prefixPermission) int {
 }
 
 func compareWildcards(a, b wildcardPermission) int {
-	return cmp.Or(cmp.Compare(b.head, a.head), cmp.Compare(b.literal, a.literal), slices.Compare(a.components, b.components))
+	return cmp.Or(cmp.Compare(b.leadingLiterals, a.leadingLiterals), cmp.Compare(b.literal, a.literal), slices.Compare(a.components, b.components))
 }
 
 func newWildcard(uri string, allow Action) wildcardPermission {
@@ -98,9 +98,9 @@ func newWildcard(uri string, allow Action) wildcardPermission {
 			w.literal++
 		}
 	}
-	w.head = slices.Index(w.components, "")
-	if w.head < 0 {
-		w.head = len(w.components)
+	w.leadingLiterals = slices.Index(w.components, "")
+	if w.leadingLiterals < 0 {
+		w.leadingLiterals = len(w.components)
 	}
 	return w
 }

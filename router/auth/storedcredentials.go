@@ -94,9 +94,9 @@ func (c *storedCredentials) acceptsTicket(ticket string) bool {
 	stored, given := []byte(c.ticket), []byte(ticket)
 	if c.cra != nil {
 		stored = c.cra.secret
-		if c.cra.salt != "" && !c.cra.plain { // the secret is the derived key
+		if c.cra.salt != "" && !c.cra.isPassword { // the secret is the derived key
 			password := *c.cra
-			password.secret, password.plain = given, true
+			password.secret, password.isPassword = given, true
 			given = password.hmacKey()
 		}
 	}

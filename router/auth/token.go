@@ -154,9 +154,9 @@ func refusedToken(format string, args ...any) error {
 	return &Refusal{URI: wamp.ErrAuthenticationDenied, Message: fmt.Sprintf(format, args...), Denied: true, Logged: true}
 }
 
-// admitPresented authenticates a client by a token in its HTTP request, in the Authorization header or in a cookie.
+// admitByRequestToken authenticates a client by a token in its HTTP request, in the Authorization header or in a cookie.
 // presented is false if the request has no token of a declared issuer.
-func (r *Realm) admitPresented(ctx context.Context, a *Attempt) (id Identity, presented bool, err error) {
+func (r *Realm) admitByRequestToken(ctx context.Context, a *Attempt) (id Identity, presented bool, err error) {
 	if !r.tokens.enabled() || a.Connection == nil || a.Connection.Request == nil {
 		return Identity{}, false, nil
 	}

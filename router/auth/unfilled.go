@@ -8,32 +8,32 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// unfilled evaluates a role's permissions with {attribute:NAME} for a client that has no usable value for the attribute.
+// missingAttributeRules evaluates a role's permissions with {attribute:NAME} for a client that has no usable value for the attribute.
 //
 // Such permissions grant nothing. But if they were ignored, a wider permission or the authorizer would decide instead, and
 // the client could do more than a client with a value. So an action is allowed only if it would be allowed with every value.
-type unfilled struct {
+type missingAttributeRules struct {
 	// declared is the role before its placeholders are expanded.
 	declared  *Role
 	attribute string
 	// positions lists the indexes of the URI components at which any permission has the attribute's placeholder. It is never
 	// empty.
 	positions []int
-	// heads lists, for each permission that uses the attribute, its URI up to the first placeholder or empty component.
-	heads []string
+	// literalPrefixes lists, for each permission that uses the attribute, its URI up to the first placeholder or empty component.
+	literalPrefixes []string
 	// authID is the client's authid if that is one plain URI component, and otherwise "".
 	authID string
 }
 
-// newUnfilled indexes the attribute placeholders in a role's permissions. It returns nil if there are none.
-func newUnfilled(declared *Role) *unfilled {
-	u := &unfilled{declared: declared}
+// newMissingAttributeRules indexes the attribute placeholders in a role's permissions. It returns nil if there are none.
+func newMissingAttributeRules(declared *Role) *missingAttributeRules {
+	u := &missingAttributeRules{declared: declared}
 	for _, p := range declared.templated {
 		for i, component := range strings.Split(p.URI, ".") {
 			if name := ownuris.AttributeIn(component); name != "" {
 				u.attribute = name
 				u.positions = append(u.positions, i)
-				u.heads = append(u.heads, ownuris.LiteralHead(p))
+				u.literalPrefixes = append(u.literalPrefixes, ownuris.LiteralHead(p))
 			}
 		}
 	}
@@ -64,8 +64,8 @@ func (r *Role) AttributeValues(match wamp.Match, uri string) []string {
 	return r.unfilled.values(match, uri)
 }
 
-func (u *unfilled) values(match wamp.Match, uri string) (values []string) {
-	if u == nil || match == wamp.Exact && !slices.ContainsFunc(u.heads, func(head string) bool { return strings.HasPrefix(uri, head) }) {
+func (u *missingAttributeRules) values(match wamp.Match, uri string) (values []string) {
+	if u == nil || match == wamp.Exact && !slices.ContainsFunc(u.literalPrefixes, func(head string) bool { return strings.HasPrefix(uri, head) }) {
 		return nil
 	}
 	components := strings.Split(uri, ".")
@@ -85,13 +85,13 @@ func (u *unfilled) values(match wamp.Match, uri string) (values []string) {
 
 // forSomeValue expands the role with each attribute value that could affect the URI or pattern, and reports whether holds is
 // true for any of the results. u may be nil.
-func (u *unfilled) forSomeValue(match wamp.Match, uri string, holds func(filled *Role) bool) bool {
+func (u *missingAttributeRules) forSomeValue(match wamp.Match, uri string, holds func(filled *Role) bool) bool {
 	return slices.ContainsFunc(u.values(match, uri), func(value string) bool { return holds(u.declared.expand(u.authID, value)) })
 }
 
 // restrict returns the actions in allow that the role permits on uri with every value of the attribute. It adds NameCaller
 // or NamePublisher if any value requires that disclosure.
-func (u *unfilled) restrict(allow Action, uri string) Action {
+func (u *missingAttributeRules) restrict(allow Action, uri string) Action {
 	either := allow
 	for _, value := range u.values(wamp.Exact, uri) {
 		filled := u.declared.expand(u.authID, value).granted(uri)

@@ -21,7 +21,7 @@ func TestRetainedEventReplacesThatOfItsAudience(t *testing.T) {
 		{{"eligible_tenant": []any{"ab"}}},
 		{{"eligible_tenant": []any{"a", "b"}}, {"eligible_tenant": []any{"b", "a", "b"}}},
 		{{"eligible_tenant": []any{"a"}, "eligible_region": []any{"b"}}},
-		{{"eligible_tenant": []any{"a"}, "eligible": []any{}, amongOption: []any{1}}},
+		{{"eligible_tenant": []any{"a"}, "eligible": []any{}, originalEligibleOption: []any{1}}},
 		{{"eligible_tenant": []any{"a"}, "eligible_authid": []any{}}},
 		{{"eligible_authid": []any{"a"}}},
 		{{"eligible_authrole": []any{"a"}}},

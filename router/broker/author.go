@@ -49,9 +49,9 @@ func (c *Client) authorOn(topic *presenceTopic) author {
 	return a
 }
 
-// isSiblingOf reports whether a and other are known to be different clients, even if they share an authid. Both their
+// isDifferentClient reports whether a and other are known to be different clients, even if they share an authid. Both their
 // instance names and their testaments must differ, because either alone can change when a device restarts.
-func (a author) isSiblingOf(other author) bool {
+func (a author) isDifferentClient(other author) bool {
 	differ := func(x, y uint64) bool { return x != 0 && y != 0 && x != y }
 	return differ(a.instance, other.instance) && differ(a.testament, other.testament)
 }

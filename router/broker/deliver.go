@@ -60,8 +60,8 @@ type encodedEvent struct {
 	frame  []byte // the EVENT for the current subscription; empty when it is not encoded yet
 	// detailsWithPosition caches the EVENT details that tell a subscriber where in the history to resume, namely at
 	// position. Most resumable subscriptions of a topic are at the same position, and share them.
-	positioned wamp.Dict
-	position   cursor.Position
+	detailsWithPosition wamp.Dict
+	position            cursor.Position
 }
 
 // maxBuffer is the capacity of the largest buffer that a pooled delivery keeps for reuse.
@@ -135,7 +135,7 @@ const manySubscribers = 256
 func (d *delivery) sendToTopic(t *topic) {
 	for f := range d.encoded {
 		d.encoded[f].frame = d.encoded[f].frame[:0]
-		d.encoded[f].positioned = wamp.Dict{}
+		d.encoded[f].detailsWithPosition = wamp.Dict{}
 	}
 	subscribers := t.list()
 	d.work += len(subscribers) * (1 + d.event.Payload.Size()>>10)

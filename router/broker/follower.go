@@ -39,7 +39,7 @@ func (b *Broker) follow(s *subscription, r *request) {
 	if since == 0 || s.ready || s.follower != nil {
 		return
 	}
-	b.journal.followed = true
+	b.journal.hadResumable = true
 	if r.after == nil {
 		s.follower = &follower{at: b.currentPosition(), live: true}
 		return
@@ -92,7 +92,7 @@ func (s *subscription) sendFirstPosition() {
 // deliverToFollowers sends a new event of the history to the resumable subscriptions, which receive a history position with
 // each event. Called with journal.mu held.
 func (b *Broker) deliverToFollowers(e *cluster.Event) {
-	if !b.journal.followed {
+	if !b.journal.hadResumable {
 		return
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
@@ -126,11 +126,11 @@ func (d *delivery) writeToFollower(s *subscription) {
 	if in.err == nil {
 		e.Payload = in.payload
 	}
-	if in.positioned.Raw == nil || in.position != f.at {
+	if in.detailsWithPosition.Raw == nil || in.position != f.at {
 		in.position = f.at
-		in.positioned = s.detailsWithPosition(&e)
+		in.detailsWithPosition = s.detailsWithPosition(&e)
 	}
-	d.broker.sendToFollower(s, &e, in.positioned)
+	d.broker.sendToFollower(s, &e, in.detailsWithPosition)
 }
 
 // detailsWithPosition returns the EVENT.Details of e with the subscriber's current history position added. Called with s.mu
@@ -179,7 +179,7 @@ func (b *Broker) reportGaps() { b.eachLiveFollower(b.reportGap) }
 // eachLiveFollower calls visit, with s.mu held, for each resumable subscription s that has caught up with the history.
 // Called with journal.mu held.
 func (b *Broker) eachLiveFollower(visit func(s *subscription)) {
-	if !b.journal.followed {
+	if !b.journal.hadResumable {
 		return
 	}
 	b.mu.Lock()

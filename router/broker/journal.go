@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// holeWait is how long history events are held back while an earlier event from the same router is missing. Routers
+	// missingEventWait is how long history events are held back while an earlier event from the same router is missing. Routers
 	// exchange their histories when they connect, which supplies most missing events.
-	holeWait = 5 * time.Second
+	missingEventWait = 5 * time.Second
 	// loadTime is how long a new replica may take to receive the histories of the others.
 	loadTime = time.Minute
 
@@ -27,13 +27,13 @@ const (
 // which events never arrived. This makes a history position mean the same on every router.
 type journal struct {
 	// mu is locked after retained.mu, and before history.mu and subscription.mu.
-	mu       sync.Mutex
-	origin   uint32
-	admitted cursor.Position
-	lost     cursor.Position // for each publishing router, the last event that never arrived
-	followed bool            // true once any subscription has asked for history positions
-	began    time.Time
-	overdue  bool // true if very late events must be reported as a loss; see noteAge
+	mu           sync.Mutex
+	origin       uint32
+	admitted     cursor.Position
+	lost         cursor.Position // for each publishing router, the last event that never arrived
+	hadResumable bool            // true once any subscription has asked for history positions
+	began        time.Time
+	overdue      bool // true if very late events must be reported as a loss; see noteAge
 
 	// pending maps a publishing router to its events that wait for a missing predecessor, sorted by Stamp.
 	pending      map[uint32][]pendingEvent
@@ -139,7 +139,7 @@ func (b *Broker) admit(e *cluster.Event) {
 	b.deliverToFollowers(e)
 }
 
-// postpone queues e until the previous event from the same router arrives, or until holeWait has passed.
+// postpone queues e until the previous event from the same router arrives, or until missingEventWait has passed.
 func (b *Broker) postpone(e *cluster.Event) {
 	j := &b.journal
 	list := j.pending[e.Origin]
@@ -150,10 +150,10 @@ func (b *Broker) postpone(e *cluster.Event) {
 	if j.pending == nil {
 		j.pending = map[uint32][]pendingEvent{}
 	}
-	j.pending[e.Origin] = slices.Insert(list, at, pendingEvent{cloneEvent(e), time.Now().Add(holeWait)})
+	j.pending[e.Origin] = slices.Insert(list, at, pendingEvent{cloneEvent(e), time.Now().Add(missingEventWait)})
 	j.pendingBytes += eventSize(e)
 	if j.timer == nil {
-		j.timer = time.AfterFunc(holeWait, b.expireHoles)
+		j.timer = time.AfterFunc(missingEventWait, b.expireHoles)
 	}
 	for j.pendingBytes > b.limits.HistoryBytes && len(j.pending[e.Origin]) > 0 {
 		b.skipHole(e.Origin)
@@ -198,7 +198,7 @@ func (b *Broker) expireHoles() {
 		}
 	}
 	if len(j.pending) > 0 {
-		j.timer.Reset(holeWait / 5)
+		j.timer.Reset(missingEventWait / 5)
 	} else {
 		j.timer = nil
 	}

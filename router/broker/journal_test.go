@@ -31,7 +31,7 @@ func TestEventThatNeverArrivesCausesAGapNotice(t *testing.T) {
 			t.Fatalf("sent %v while an earlier event is missing", types(sent))
 		}
 
-		time.Sleep(holeWait)
+		time.Sleep(missingEventWait)
 		synctest.Wait()
 		sent := c.conn.Sent()
 		if len(sent) != 2 || wamptest.Details(sent[0])[cursor.NoticeKey] != cursor.Gap || sent[1].Publication != 2 {
@@ -51,7 +51,7 @@ func TestEventsAreAdmittedOnceAndInOrder(t *testing.T) {
 		b.Event(first)
 		f.want("1 2 3")
 		b.Event(second)
-		pass(2 * holeWait)
+		pass(2 * missingEventWait)
 		f.want("")
 		resumed.want("1 2 3")
 		ahead.want("")
@@ -67,15 +67,15 @@ func TestEachHoleHasItsOwnTimeAndIsRemembered(t *testing.T) {
 		skipOne := func(id wamp.ID) {
 			a.accept("h.t", id-1)
 			a.emit(id)
-			pass(holeWait - time.Second)
+			pass(missingEventWait - time.Second)
 		}
 		skipOne(2)
 		skipOne(4)
 		f.want("gap 2")
-		pass(holeWait)
+		pass(missingEventWait)
 		f.want("gap 4")
 		skipOne(6)
-		pass(holeWait)
+		pass(missingEventWait)
 		f.want("gap 6")
 		b.readFrom(before).want("gap 6")
 		startReplica(a.t, "d1", 10, b).readFrom(before).want("gap 6")
@@ -196,7 +196,7 @@ func TestResumeAtAReplicaThatHasNoHistoryYet(t *testing.T) {
 		if events, _, gap, err := joining.HistoryAfter(f.session, wamp.Exact, "h.t", f.at, Filter{}); len(events) != 1 || gap || err != nil {
 			a.t.Error(len(events), gap, err)
 		}
-		pass(holeWait)
+		pass(missingEventWait)
 		served.want("1")
 		unserved.want("gap")
 	})

@@ -86,10 +86,10 @@ type options struct {
 // publisherOption is the option key in which routers forward the session id of a retained event's publisher.
 const publisherOption = "publisher"
 
-// amongOption is the key under which routers forward the publisher's eligible list, or false if there is none, when an event
+// originalEligibleOption is the key under which routers forward the publisher's eligible list, or false if there is none, when an event
 // also has an eligible_NAME option. The option eligible is then sent empty, so that routers without support for attributes
 // deliver the event to no subscriber.
-const amongOption = "among"
+const originalEligibleOption = "among"
 
 // write writes the options that select subscribers to w, in the form that is forwarded to other routers. given holds the
 // publisher's original options.
@@ -104,9 +104,9 @@ func (a *audience) write(w *wamp.DictWriter, given wamp.Dict) {
 	}
 	copyOptions(w, given, "exclude", "eligible_")
 	if among, ok := given.Get("eligible"); ok && !among.IsNull() {
-		w.Value(amongOption, among)
+		w.Value(originalEligibleOption, among)
 	} else {
-		w.Bool(amongOption, false)
+		w.Bool(originalEligibleOption, false)
 	}
 	nobody, _ := wamp.MustDict(given.Format, map[string]any{"eligible": []any{}}).Get("eligible")
 	w.Value("eligible", nobody)
@@ -120,7 +120,7 @@ func parseForwarded(d wamp.Dict) (o options, err error) {
 	if err != nil || !o.audience.requiresAttribute() {
 		return o, err
 	}
-	if among, ok := d.Get(amongOption); ok {
+	if among, ok := d.Get(originalEligibleOption); ok {
 		o.audience.eligible = nil
 		if _, some := among.Elements(); some {
 			o.audience.eligible, err = parseSessionIDs("eligible", among)

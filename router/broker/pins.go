@@ -17,10 +17,10 @@ import (
 
 const (
 	// maxReplayLag is the number of bytes by which a history replay may fall behind before publishers wait for it.
-	maxDebt = 8 << 20
+	maxReplayLag = 8 << 20
 	// maxSurplus is the maximum number of bytes that a history rule keeps beyond its limits for replays, even if new readers
 	// keep pinning its oldest event.
-	maxSurplus = 4 * maxDebt
+	maxSurplus = 4 * maxReplayLag
 )
 
 // pin marks the position of a reader that replays the history, so that its unread events are not dropped. pins.mu guards it.
@@ -33,7 +33,7 @@ type pin struct {
 	// lagBytes measures how far the replay falls behind the publishers. It grows by the bytes that are stored while the
 	// replay is not paused, and shrinks by half of the bytes that the replay sends. So a replay with a bounded lag
 	// eventually reaches the end of the history.
-	debt int
+	lagBytes int
 	// slack is the number of bytes beyond its limits that the history keeps for this reader while the replay is paused. It
 	// grows by the bytes that are stored while the replay is not paused, and becomes 0 when the history drops an event that
 	// the reader needs.
@@ -73,7 +73,7 @@ func (b *Broker) unpin(p *pin) {
 func (b *Broker) movePin(p *pin, to cursor.Position, sentBytes int) {
 	b.changePins(func() {
 		p.at = to
-		p.debt = max(0, p.debt-sentBytes/2)
+		p.lagBytes = max(0, p.lagBytes-sentBytes/2)
 	})
 }
 
@@ -98,8 +98,8 @@ func (x *pins) charge(rule HistoryRule, e *cluster.Event) {
 	defer x.mu.Unlock()
 	for _, p := range x.all {
 		if !p.paused && p.needs(rule, e) {
-			p.debt += eventSize(e)
-			p.slack = min(p.slack+eventSize(e), 2*maxDebt)
+			p.lagBytes += eventSize(e)
+			p.slack = min(p.slack+eventSize(e), 2*maxReplayLag)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func (x *pins) anyRunning(condition func(*pin) bool) bool {
 	return slices.ContainsFunc(x.all, func(p *pin) bool { return !p.paused && condition(p) })
 }
 
-func (p *pin) fallsBehind() bool { return p.debt > maxDebt }
+func (p *pin) fallsBehind() bool { return p.lagBytes > maxReplayLag }
 
 // awaitChange blocks until a replay advances, pauses or ends. It returns at once if no replay is running.
 func (x *pins) awaitChange() {

@@ -69,13 +69,13 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position,
 	return dropped, since
 }
 
-// awaitHistory waits up to holeWait if the local history began just now and after the position from. A router that has just
+// awaitHistory waits up to missingEventWait if the local history began just now and after the position from. A router that has just
 // started may still receive the missing events from the other routers.
 func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string, from cursor.Position) {
-	ctx, cancel := context.WithTimeout(ctx, holeWait)
+	ctx, cancel := context.WithTimeout(ctx, missingEventWait)
 	defer cancel()
 	for from.Issuer != 0 && ctx.Err() == nil {
-		if _, since := b.history.Load().bounds(match, uri); since <= from.Time || time.Since(time.UnixMicro(int64(since))) > holeWait {
+		if _, since := b.history.Load().bounds(match, uri); since <= from.Time || time.Since(time.UnixMicro(int64(since))) > missingEventWait {
 			return
 		}
 		select {

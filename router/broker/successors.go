@@ -34,9 +34,9 @@ const (
 	// successionTime is how long after joining a session can suppress the testament of the same client's earlier session. It
 	// is longer than routers need to notice a dead connection. Sessions that overlap for longer do not belong to one device.
 	successionTime = 5 * time.Minute
-	// listedWithin is how long after a session's event the session is assumed to be open, because its registry entry may
+	// assumeOpenFor is how long after a session's event the session is assumed to be open, because its registry entry may
 	// arrive later than its events.
-	listedWithin = 2 * time.Second
+	assumeOpenFor = 2 * time.Second
 	// sweepEvery is the interval between removals of expired entries from the table of sessions that may make a testament
 	// obsolete.
 	sweepEvery = time.Minute
@@ -98,17 +98,17 @@ func (b *Broker) isSessionOpen(session wamp.ID) bool {
 // testament.
 func (b *Broker) isCurrent(s successor) bool {
 	young := time.Since(time.UnixMicro(int64(s.joined))) < successionTime
-	return young && (time.Since(time.UnixMicro(s.noted)) < listedWithin || b.isSessionOpen(s.session))
+	return young && (time.Since(time.UnixMicro(s.noted)) < assumeOpenFor || b.isSessionOpen(s.session))
 }
 
-// isSibling reports whether s is a different client than by, the author of a testament. It uses the latest entry of s's
+// isDifferentClient reports whether s is a different client than by, the author of a testament. It uses the latest entry of s's
 // session, because an entry from before that session added its testament lacks the testament's hash. Called with
 // successors.mu held.
-func (b *Broker) isSibling(s successor, by author, topic string) bool {
+func (b *Broker) isDifferentClient(s successor, by author, topic string) bool {
 	if latest := b.successors.byKey[instanceKey(topic, s.author)]; latest.session == s.session {
 		s = latest
 	}
-	return s.isSiblingOf(by)
+	return s.isDifferentClient(by)
 }
 
 // areOnlySessions reports whether the sessions of s and by are the only ones with their authid. It returns false for
@@ -156,7 +156,7 @@ func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 	if !ok || before.client != by.client || before.joined >= by.joined {
 		return
 	}
-	if !before.isSiblingOf(by) {
+	if !before.isDifferentClient(by) {
 		b.addSuccessor(replacedKey(e.Topic, before.session), by)
 	}
 	if stored := b.retained.byTopic[e.Topic]; before.late {
@@ -205,7 +205,7 @@ func (b *Broker) unlessSuperseded(e *cluster.Event, retain bool, store func()) b
 		}
 		for _, key := range keys {
 			s, found := b.successors.byKey[key]
-			if found && s.joined > by.joined && b.isCurrent(s) && !b.isSibling(s, by, e.Topic) && (retain || b.areOnlySessions(s, by)) {
+			if found && s.joined > by.joined && b.isCurrent(s) && !b.isDifferentClient(s, by, e.Topic) && (retain || b.areOnlySessions(s, by)) {
 				return false
 			}
 		}

@@ -133,7 +133,7 @@ func (w *activeWatch) query(s *session) (Activation, error) {
 			return Activation{}, err
 		}
 	}
-	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: getActive}, &content{args: []any{w.r.uri}, kwargs: w.matchKwargs()}, nil)
+	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: getActive}, &outgoingContent{args: []any{w.r.uri}, kwargs: w.matchKwargs()}, nil)
 	if err != nil {
 		return Activation{}, err
 	}

@@ -94,13 +94,13 @@ func (c *Client) callAll(ctx context.Context, procedure string, args []any, retr
 
 // transactionHash returns the transaction hash from the call's Options or CallOptions, or a random hash if neither sets one.
 // c.call must not be nil.
-func (c *content) transactionHash() string {
+func (c *outgoingContent) transactionHash() string {
 	given, _ := c.options["transaction_hash"].(string)
 	return cmp.Or(given, c.call.TransactionHash, rand.Text())
 }
 
 // callInstance looks up the worker named by body.instance, and sends the call to that worker.
-func (c *Client) callInstance(ctx context.Context, procedure string, body content) (*Result, error) {
+func (c *Client) callInstance(ctx context.Context, procedure string, body outgoingContent) (*Result, error) {
 	began := time.Now()
 	callees, err := c.findCallees(ctx, procedure, &body)
 	if err != nil {
@@ -111,8 +111,8 @@ func (c *Client) callInstance(ctx context.Context, procedure string, body conten
 
 // findCallees asks the router for the procedure's callees, or only for those named body.instance if that is set. It returns
 // at least one callee, or an error that matches ErrNotExecuted.
-func (c *Client) findCallees(ctx context.Context, procedure string, body *content) ([]addressed.Callee, error) {
-	find := content{args: []any{procedure}, policy: repeatInMove, fromOnConnect: body.fromOnConnect}
+func (c *Client) findCallees(ctx context.Context, procedure string, body *outgoingContent) ([]addressed.Callee, error) {
+	find := outgoingContent{args: []any{procedure}, policy: repeatInMove, fromOnConnect: body.fromOnConnect}
 	find.call = &CallOptions{Timeout: body.call.Timeout, Idempotent: body.call.Retry || body.call.Idempotent}
 	if body.instance != "" {
 		find.kwargs = Kwargs{addressed.InstanceKey: string(body.instance)}
@@ -136,7 +136,7 @@ func (c *Client) findCallees(ctx context.Context, procedure string, body *conten
 
 // addressedTo returns a copy of the call that only the given callee may receive. The copy has its own options, and its
 // timeout is reduced by the time since began.
-func (c *content) addressedTo(callee addressed.Callee, began time.Time) content {
+func (c *outgoingContent) addressedTo(callee addressed.Callee, began time.Time) outgoingContent {
 	part := *c
 	part.instance = ""
 	part.options = merged(c.options, Options{addressed.Option: uint64(callee.Session)})

@@ -128,7 +128,7 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 	// Stop waiting when s is replaced: a stopping router does not answer the REGISTER of a session that is about to move.
 	asking, stop := s.whileCurrent(ctx)
 	defer stop()
-	w, err := s.roundTrip(asking, requestHead{msgType: b.msgType, uri: b.uri}, &content{options: options}, func(s *session, id wamp.ID, abandoned bool) {
+	w, err := s.roundTrip(asking, requestHead{msgType: b.msgType, uri: b.uri}, &outgoingContent{options: options}, func(s *session, id wamp.ID, abandoned bool) {
 		if abandoned {
 			s.releaseID(b.target(), id, nil)
 			return

@@ -86,7 +86,7 @@ func endingSpan(end func(error), done func(*Result, error)) func(*Result, error)
 	}
 }
 
-func (c *Client) finishWithOptions(ctx context.Context, done func(*Result, error), procedure string, body content) {
+func (c *Client) finishWithOptions(ctx context.Context, done func(*Result, error), procedure string, body outgoingContent) {
 	done(c.callWithOptions(ctx, procedure, body))
 }
 
@@ -117,7 +117,7 @@ type waiter struct {
 	err    error
 	// resend is the call's position among the calls to resend in the next session. It is nil unless the router did not begin
 	// the call (errNotBegun).
-	repeat    *repeat
+	resend    *resendEntry
 	done      bool
 	abandoned bool
 }
@@ -137,7 +137,7 @@ func (w *waiter) free() {
 		return
 	}
 	w.bind, w.result, w.err, w.done = nil, nil, nil, false
-	w.repeat = nil
+	w.resend = nil
 	w.policy = noRepeat
 	w.pool.Put(w)
 }
@@ -150,7 +150,7 @@ func (w *waiter) answered(s *session, request wamp.ID, m *wamp.Message, err erro
 	if m != nil && m.Type == wamp.Error {
 		err = s.answerError(m)
 	}
-	var position *repeat
+	var position *resendEntry
 	if s.shouldRepeat(m, err, w.policy) {
 		position = s.addRepeat(request, w.uri, m)
 		err = errNotBegun
@@ -159,7 +159,7 @@ func (w *waiter) answered(s *session, request wamp.ID, m *wamp.Message, err erro
 	switch {
 	case err != nil:
 		w.err, w.done = err, true
-		w.repeat = position
+		w.resend = position
 	case m.Type == wamp.Result:
 		w.result, w.done = newResult(m), true
 	default:
@@ -235,7 +235,7 @@ func (s *session) cancel(call wamp.ID) {
 
 // roundTrip sends a request and waits for its answer. If the session ends before the router has begun the request, it sends
 // the request again in the next session.
-func (c *Client) roundTrip(ctx context.Context, o requestHead, body *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
+func (c *Client) roundTrip(ctx context.Context, o requestHead, body *outgoingContent, bind func(*session, wamp.ID, bool)) (*waiter, error) {
 	for {
 		s, err := c.sessionFor(ctx, ctx, o, body)
 		if err != nil {
@@ -250,7 +250,7 @@ func (c *Client) roundTrip(ctx context.Context, o requestHead, body *content, bi
 
 // roundTrip sends a request in this session and waits for its answer. Unlike Client.roundTrip, it does not retry in the next
 // session.
-func (s *session) roundTrip(ctx context.Context, o requestHead, body *content, bind func(*session, wamp.ID, bool)) (*waiter, error) {
+func (s *session) roundTrip(ctx context.Context, o requestHead, body *outgoingContent, bind func(*session, wamp.ID, bool)) (*waiter, error) {
 	var w *waiter
 	if body.progress == nil {
 		w = s.c.newWaiter()
@@ -266,7 +266,7 @@ func (s *session) roundTrip(ctx context.Context, o requestHead, body *content, b
 	if err == nil {
 		err = w.wait(ctx, s, id, o.msgType)
 		if err == errNotBegun { //nolint:errorlint // it is never wrapped
-			body.repeat = w.repeat
+			body.resend = w.resend
 		}
 	}
 	if err != nil {
@@ -278,8 +278,8 @@ func (s *session) roundTrip(ctx context.Context, o requestHead, body *content, b
 
 // encodeAndSend sends a request in this session and returns its request id. r receives the answer, and is nil if none is
 // expected.
-func (s *session) encodeAndSend(ctx context.Context, o requestHead, body *content, r receiver) (id wamp.ID, err error) {
-	if body.repeat != nil {
+func (s *session) encodeAndSend(ctx context.Context, o requestHead, body *outgoingContent, r receiver) (id wamp.ID, err error) {
+	if body.resend != nil {
 		return s.sendRepeat(ctx, o, body, r)
 	}
 	if err := ctx.Err(); err != nil {
@@ -336,7 +336,7 @@ type asyncCall struct {
 	ctx       context.Context
 	callback  func(*Result, error)
 	procedure string
-	body      content
+	body      outgoingContent
 	watch     *cancelWatch // nil if ctx can never be canceled
 	result    *Result
 	err       error
@@ -351,7 +351,7 @@ var asyncCallPool = sync.Pool{New: func() any { return &asyncCall{buffer: make([
 // program is free to modify them.
 func (a *asyncCall) copyArguments() (err error) {
 	a.payload, a.buffer, err = a.body.payload(a.c.cfg.Serialization, a.buffer)
-	a.body = content{encoded: &a.payload, options: maps.Clone(a.body.options), policy: a.body.policy}
+	a.body = outgoingContent{encoded: &a.payload, options: maps.Clone(a.body.options), policy: a.body.policy}
 	return err
 }
 
@@ -420,7 +420,7 @@ func (a *asyncCall) answered(s *session, request wamp.ID, m *wamp.Message, err e
 	}
 	switch {
 	case s.shouldRepeat(m, err, a.body.policy):
-		a.body.repeat = s.addRepeat(request, a.procedure, m)
+		a.body.resend = s.addRepeat(request, a.procedure, m)
 		go a.start()
 		return true
 	case err != nil:

@@ -101,7 +101,7 @@ func (s *Service) Subscribe(topic string, handler func(*Event), options ...Subsc
 func (s *Service) Follow(topic string, handler func(*Event), onGap func(), options ...SubscribeOptions) {
 	followed := false
 	s.declareSubscription(topic, options, func(ctx context.Context, all Options) (*Subscription, error) {
-		sub, err := s.client.subscribe(ctx, newFollower(handler, onGap, s.hooks), topic, []Options{all})
+		sub, err := s.client.subscribe(ctx, newResumingSubscription(handler, onGap, s.hooks), topic, []Options{all})
 		if err != nil {
 			return nil, err
 		}

@@ -36,10 +36,10 @@ type followState struct {
 // If the topic has a history, the handler also receives the events that this client publishes. The client can have no other
 // subscription to the same topic or pattern.
 func (c *Client) Follow(ctx context.Context, topic string, handler func(*Event), onGap func(), options ...Options) (*Subscription, error) {
-	return c.subscribe(ctx, newFollower(handler, onGap, nil), topic, options)
+	return c.subscribe(ctx, newResumingSubscription(handler, onGap, nil), topic, options)
 }
 
-func newFollower(handler func(*Event), onGap func(), around hooks) *Subscription {
+func newResumingSubscription(handler func(*Event), onGap func(), around hooks) *Subscription {
 	sub := &Subscription{handler: handler, hooks: around, following: &followState{onGap: onGap}}
 	sub.resumeOptions = sub.withPosition
 	return sub

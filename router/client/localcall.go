@@ -19,7 +19,7 @@ type invocationKey struct{}
 // localHandler decides whether a call bypasses the routers, because a handler of this stopping service calls one of the
 // service's own procedures. If so, it returns that procedure's handler and the calling invocation. Otherwise the handler is
 // nil.
-func (s *Service) localHandler(ctx context.Context, procedure string, body *content) (Handler, *Invocation) {
+func (s *Service) localHandler(ctx context.Context, procedure string, body *outgoingContent) (Handler, *Invocation) {
 	if !s.unregistered.Load() || body.progress != nil || body.instance != "" || usesAddressing(procedure, body.options) {
 		return nil, nil
 	}
@@ -32,7 +32,7 @@ func (s *Service) localHandler(ctx context.Context, procedure string, body *cont
 
 // callLocally calls handler directly, on behalf of the invocation outer. Arguments, result and error are converted as if
 // they had passed through a router.
-func callLocally(ctx context.Context, handler Handler, outer *Invocation, procedure string, body *content) (_ *Result, err error) {
+func callLocally(ctx context.Context, handler Handler, outer *Invocation, procedure string, body *outgoingContent) (_ *Result, err error) {
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ctx.Err())
 	}

@@ -218,9 +218,9 @@ func wholeFloatToInt(v any) any {
 	return v
 }
 
-// content holds the arguments and options of an outgoing message, as splitArgs has separated them, and the state for
+// outgoingContent holds the arguments and options of an outgoing message, as splitArgs has separated them, and the state for
 // resending a call.
-type content struct {
+type outgoingContent struct {
 	args      []any
 	kwargs    Kwargs
 	options   Options
@@ -232,19 +232,19 @@ type content struct {
 	// encoded, if not nil, is an already encoded payload that replaces args and kwargs.
 	encoded *wamp.Payload
 	policy  repeatPolicy
-	// repeat is the call's position among the calls to resend. It is set from when a stopping router returns the call
+	// resend is the call's position among the calls to resend. It is set from when a stopping router returns the call
 	// unexecuted until the call is sent again.
-	repeat *repeat
+	resend *resendEntry
 	// fromOnConnect is true if Config.OnConnect made the call with Go or CallAll. Another goroutine sends such a call, so
 	// inOnConnect could not detect its origin.
 	fromOnConnect bool
 }
 
 // splitCallArgs is like splitArgs for a call: it also accepts an Instance, and refuses PublishOptions.
-func splitCallArgs(args []any) (content, error) {
+func splitCallArgs(args []any) (outgoingContent, error) {
 	args, instance, err := takeInstance(args)
 	if err != nil {
-		return content{}, err
+		return outgoingContent{}, err
 	}
 	c, err := splitArgs(args)
 	c.policy = repeatInMove
@@ -260,7 +260,7 @@ func splitCallArgs(args []any) (content, error) {
 
 // splitArgs separates a variadic argument list into positional arguments, keyword arguments and options. It converts values
 // of types that package wamp cannot encode.
-func splitArgs(args []any) (c content, err error) {
+func splitArgs(args []any) (c outgoingContent, err error) {
 	special, foreign := 0, 0
 	for _, a := range args {
 		switch a.(type) {
@@ -321,7 +321,7 @@ func splitArgs(args []any) (c content, err error) {
 
 // payload encodes the arguments in format f, reusing buf for the positional arguments. It also returns the buffer, which may
 // have grown.
-func (c *content) payload(f wamp.Format, buf []byte) (p wamp.Payload, _ []byte, err error) {
+func (c *outgoingContent) payload(f wamp.Format, buf []byte) (p wamp.Payload, _ []byte, err error) {
 	if c.forwarded != nil {
 		if c.forwarded.isEncrypted() && c.options["enc_algo"] == nil { // the router would end the session on receiving such a message
 			return p, buf, errors.New("an encrypted payload cannot be passed on without the option enc_algo")

@@ -116,7 +116,7 @@ func (s *session) setMoved(moved bool) {
 }
 
 func (s *session) callMoveStep(procedure string) error {
-	answer, err := s.roundTrip(s.ctx, requestHead{msgType: wamp.Call, uri: procedure}, &content{}, nil)
+	answer, err := s.roundTrip(s.ctx, requestHead{msgType: wamp.Call, uri: procedure}, &outgoingContent{}, nil)
 	if err == nil {
 		answer.free()
 	}

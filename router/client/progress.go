@@ -10,9 +10,9 @@ const (
 	// gapReportedFor is how long lease requests keep reporting a gap in a topic's events. Routers show a gap for the same
 	// time, and after a reconnect the new router would not know of it otherwise.
 	gapReportedFor = 5 * time.Minute
-	// maxReportedReadings limits the progress entries in a lease request, which must stay small. Routers ignore further
+	// maxProgressEntries limits the progress entries in a lease request, which must stay small. Routers ignore further
 	// entries.
-	maxReportedReadings = 32
+	maxProgressEntries = 32
 )
 
 // readingProgress records the positions and recent gaps of the Service.Events loops, which lease requests report to the
@@ -94,5 +94,5 @@ func (p *readingProgress) report() []any {
 		topic := newReadTopic(sub.uri, sub.options)
 		entries = append(entries, map[string]any{"topic": topic.uri, "match": topic.match, "position": position, "waiting": sub.unhandled.Load()})
 	}
-	return entries[:min(len(entries), maxReportedReadings)]
+	return entries[:min(len(entries), maxProgressEntries)]
 }

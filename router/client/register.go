@@ -210,7 +210,7 @@ func (i *Invocation) reply(reads bool, canceled error) {
 	}()
 	err := i.err
 	if err == nil {
-		var body content
+		var body outgoingContent
 		if body, err = splitResults(i.value); err == nil {
 			err = i.s.yield(i.id, &body, reads)
 		}
@@ -224,20 +224,20 @@ func (i *Invocation) reply(reads bool, canceled error) {
 }
 
 // splitResults converts a handler's return value to the arguments of a YIELD.
-func splitResults(v any) (content, error) {
+func splitResults(v any) (outgoingContent, error) {
 	switch v := v.(type) {
 	case nil:
-		return content{}, nil
+		return outgoingContent{}, nil
 	case Args:
 		return splitArgs(v)
 	case *Invocation:
-		return content{forwarded: &v.Message}, nil
+		return outgoingContent{forwarded: &v.Message}, nil
 	}
 	return splitArgs([]any{v})
 }
 
 // yield sends a YIELD with a final or progressive result. reads is true if the caller is the reader goroutine.
-func (s *session) yield(id wamp.ID, body *content, reads bool) (err error) {
+func (s *session) yield(id wamp.ID, body *outgoingContent, reads bool) (err error) {
 	b := scratchPool.Get().(*scratch)
 	defer b.free()
 	b.m.Type, b.m.Request = wamp.Yield, id

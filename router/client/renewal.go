@@ -59,7 +59,7 @@ func (r *renewal) attempt() time.Duration {
 	if token == r.used { // many token sources return a new token only shortly before the old one expires
 		return soon
 	}
-	err = r.present(token)
+	err = r.sendToken(token)
 	if err == nil {
 		r.retries.succeeded()
 		r.used = token
@@ -72,9 +72,9 @@ func (r *renewal) attempt() time.Duration {
 	return soon
 }
 
-func (r *renewal) present(token string) error {
+func (r *renewal) sendToken(token string) error {
 	sent := time.Now()
-	answer, err := r.s.roundTrip(r.s.ctx, requestHead{msgType: wamp.Call, uri: contract.RenewTokenProcedure}, &content{args: []any{token}}, nil)
+	answer, err := r.s.roundTrip(r.s.ctx, requestHead{msgType: wamp.Call, uri: contract.RenewTokenProcedure}, &outgoingContent{args: []any{token}}, nil)
 	if err != nil {
 		return err
 	}

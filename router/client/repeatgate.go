@@ -23,10 +23,10 @@ import (
 // them: it neither waits for OnConnect nor overtakes them.
 
 const (
-	// maxHold is the longest time for which resent calls wait for the setup of the new session.
-	maxHold = time.Second
-	// holdDivisor limits the wait for the new session's setup to 1/holdDivisor of the time until a call's deadline.
-	holdDivisor = 4
+	// maxSetupWait is the longest time for which resent calls wait for the setup of the new session.
+	maxSetupWait = time.Second
+	// setupWaitDivisor limits the wait for the new session's setup to 1/setupWaitDivisor of the time until a call's deadline.
+	setupWaitDivisor = 4
 )
 
 // repeatGate delays the calls that are resent after leaving a stopping router, until the new session has restored its
@@ -55,12 +55,12 @@ func (c *Client) newRepeatGate(old *session) *repeatGate {
 	}
 	h := &repeatGate{uris: map[string]bool{}, listed: make(chan struct{})}
 	h.changed.L = &h.mu
-	time.AfterFunc(maxHold, h.releaseAll)
+	time.AfterFunc(maxSetupWait, h.releaseAll)
 	return h
 }
 
 // setProcedures records the URIs and prefixes of the calls to resend, and closes h.listed. It must be called only once.
-func (h *repeatGate) setProcedures(repeats []*repeat) {
+func (h *repeatGate) setProcedures(repeats []*resendEntry) {
 	for _, r := range repeats {
 		h.uris[r.uri] = true
 		if r.hasPrefix && !slices.Contains(h.prefixes, r.prefix) {
@@ -77,7 +77,7 @@ func (h *repeatGate) covers(uri string) bool {
 
 // matchesOnlyEmptyPrefix reports whether no call that waits to be resent has this uri, but such a call has the empty URI
 // prefix, which matches every URI.
-func (h *repeatGate) mayBeUnrelated(uri string) bool {
+func (h *repeatGate) matchesOnlyEmptyPrefix(uri string) bool {
 	return !h.uris[uri] && slices.Contains(h.prefixes, "")
 }
 
@@ -101,14 +101,14 @@ func (h *repeatGate) release(request wamp.ID) {
 // releaseAll allows all delayed calls to be resent.
 func (h *repeatGate) releaseAll() { h.release(wamp.MaxID) }
 
-// releaseBeforeDeadline starts a timer that allows the calls up to this request id to be resent after 1/holdDivisor of ctx's
+// releaseBeforeDeadline starts a timer that allows the calls up to this request id to be resent after 1/setupWaitDivisor of ctx's
 // remaining time. It does nothing if ctx has no deadline. stop cancels the timer.
 func (h *repeatGate) releaseBeforeDeadline(ctx context.Context, request wamp.ID) (stop func()) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		return func() {}
 	}
-	timer := time.AfterFunc(time.Until(deadline)/holdDivisor, func() { h.release(request) })
+	timer := time.AfterFunc(time.Until(deadline)/setupWaitDivisor, func() { h.release(request) })
 	return func() { timer.Stop() }
 }
 

@@ -32,7 +32,7 @@ const (
 
 // resendEntry is a call's position in the queue of calls that the next session resends. Later calls wait for it, so the call
 // must either be resent or give up the position with endRepeat.
-type repeat struct {
+type resendEntry struct {
 	from    *session
 	request wamp.ID
 	uri     string
@@ -65,13 +65,13 @@ func (s *session) shouldRepeat(m *wamp.Message, err error, policy repeatPolicy) 
 
 // addRepeat queues an unexecuted call for resending in the next session. It returns nil if the next session has already
 // taken the queue; the call is then sent like a new call. refusal is the router's ERROR, or nil.
-func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) *repeat {
+func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) *resendEntry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.repeatsTaken {
 		return nil
 	}
-	r := &repeat{from: s, request: request, uri: uri, ready: make(chan *session, 1), done: make(chan struct{})}
+	r := &resendEntry{from: s, request: request, uri: uri, ready: make(chan *session, 1), done: make(chan struct{})}
 	if !s.abilities.AddressedCalls { // routers before 0.10.0 name no prefix, so any URI may belong to the procedure
 		r.hasPrefix = true
 	} else if refusal != nil {
@@ -86,7 +86,7 @@ func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) 
 
 // takeRepeats removes and returns the calls to resend, sorted by request id. It blocks until the list is complete. s must no
 // longer be the current session.
-func (s *session) takeRepeats() []*repeat {
+func (s *session) takeRepeats() []*resendEntry {
 	if s.repeating.Load() {
 		<-s.repeated
 	}
@@ -101,7 +101,7 @@ func (s *session) takeRepeats() []*repeat {
 	repeats := s.repeats
 	s.repeats = nil
 	s.repeatsTaken = true
-	slices.SortStableFunc(repeats, func(a, b *repeat) int { return cmp.Compare(a.request, b.request) })
+	slices.SortStableFunc(repeats, func(a, b *resendEntry) int { return cmp.Compare(a.request, b.request) })
 	return repeats
 }
 
@@ -132,9 +132,9 @@ func (c *Client) replace(old, next *session) {
 // sessionFor returns the session in which to send a call or event, once the calls that must precede it have been resent.
 // connecting limits the wait for a connection, and must end when ctx ends. On success, the caller must call
 // session.encodeAndSend or body.endRepeat.
-func (c *Client) sessionFor(ctx, connecting context.Context, o requestHead, body *content) (*session, error) {
-	if body.repeat != nil {
-		s, err := body.repeat.awaitReady(ctx, connecting)
+func (c *Client) sessionFor(ctx, connecting context.Context, o requestHead, body *outgoingContent) (*session, error) {
+	if body.resend != nil {
+		s, err := body.resend.awaitReady(ctx, connecting)
 		if err != nil {
 			body.endRepeat()
 		}
@@ -149,7 +149,7 @@ func (c *Client) sessionFor(ctx, connecting context.Context, o requestHead, body
 
 // awaitRepeats blocks a new request until the previous session's calls have been resent, unless s.gate allows the request to
 // overtake them.
-func (s *session) awaitRepeats(ctx context.Context, o requestHead, body *content) error {
+func (s *session) awaitRepeats(ctx context.Context, o requestHead, body *outgoingContent) error {
 	if s.gate != nil {
 		if err := s.c.await(ctx, s.gate.listed); err != nil {
 			return err
@@ -157,7 +157,7 @@ func (s *session) awaitRepeats(ctx context.Context, o requestHead, body *content
 		if o.msgType != wamp.Call || !s.gate.covers(o.uri) || body.fromOnConnect || s.c.inOnConnect() {
 			return nil
 		}
-		if s.gate.mayBeUnrelated(o.uri) {
+		if s.gate.matchesOnlyEmptyPrefix(o.uri) {
 			s.gate.releaseAll()
 		}
 		stop := s.gate.releaseBeforeDeadline(ctx, wamp.MaxID)
@@ -178,7 +178,7 @@ func (c *Client) await(ctx context.Context, done <-chan struct{}) error {
 	}
 }
 
-func (r *repeat) awaitReady(ctx, connecting context.Context) (*session, error) {
+func (r *resendEntry) awaitReady(ctx, connecting context.Context) (*session, error) {
 	c := r.from.c
 	select {
 	case <-r.from.ctx.Done():
@@ -204,22 +204,22 @@ func (r *repeat) awaitReady(ctx, connecting context.Context) (*session, error) {
 }
 
 // sendRepeat resends a call that is at the head of the resend queue, and then unblocks the next call.
-func (s *session) sendRepeat(ctx context.Context, o requestHead, body *content, r receiver) (wamp.ID, error) {
-	defer close(body.repeat.done)
+func (s *session) sendRepeat(ctx context.Context, o requestHead, body *outgoingContent, r receiver) (wamp.ID, error) {
+	defer close(body.resend.done)
 	// Clear it first, since the answer may arrive before encodeAndSend returns.
-	body.repeat = nil
+	body.resend = nil
 	id, err := s.encodeAndSend(ctx, o, body, r)
 	if errors.Is(err, errNotBegun) {
 		// This session has ended too. Queue the call behind those that it has already resent.
-		body.repeat = s.addRepeat(wamp.MaxID, o.uri, nil)
+		body.resend = s.addRepeat(wamp.MaxID, o.uri, nil)
 	}
 	return id, err
 }
 
 // endRepeat gives up the call's position in the resend queue, if it has one, so that later calls can proceed.
-func (c *content) endRepeat() {
-	if c.repeat != nil {
-		close(c.repeat.done)
-		c.repeat = nil
+func (c *outgoingContent) endRepeat() {
+	if c.resend != nil {
+		close(c.resend.done)
+		c.resend = nil
 	}
 }

@@ -30,7 +30,7 @@ var errCallTimeout = errors.New("CallOptions.Timeout has passed")
 type retryingCall struct {
 	c         *Client
 	procedure string
-	body      content
+	body      outgoingContent
 	options   CallOptions
 
 	// timeoutAt is the time at which CallOptions.Timeout expires, or zero without a Timeout.
@@ -46,7 +46,7 @@ type retryingCall struct {
 }
 
 // callWithOptions makes a call whose arguments include CallOptions, and applies their timeout and retries.
-func (c *Client) callWithOptions(ctx context.Context, procedure string, body content) (*Result, error) {
+func (c *Client) callWithOptions(ctx context.Context, procedure string, body outgoingContent) (*Result, error) {
 	a := &retryingCall{c: c, procedure: procedure, body: body, options: *body.call}
 	if a.options.Timeout < 0 {
 		return nil, fmt.Errorf("CallOptions.Timeout is negative: %v", a.options.Timeout)

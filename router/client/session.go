@@ -85,7 +85,7 @@ type session struct {
 	moved bool
 	// repeats lists the unexecuted calls to resend in the next session. Nothing is added once takeRepeats has set
 	// repeatsTaken.
-	repeats      []*repeat
+	repeats      []*resendEntry
 	repeatsTaken bool
 }
 

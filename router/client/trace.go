@@ -45,7 +45,7 @@ func (e *Event) Context() context.Context {
 }
 
 // startSending begins the span of a request, and adds its trace context to the options. The client must have a Tracer.
-func (c *Client) startSending(ctx context.Context, operation Operation, body *content) (end func(error)) {
+func (c *Client) startSending(ctx context.Context, operation Operation, body *outgoingContent) (end func(error)) {
 	operation.Address = c.routerAddress()
 	trace, end := c.cfg.Tracer.StartSending(ctx, operation)
 	body.options = trace.addTo(body.options)

@@ -70,7 +70,7 @@ func (u *underTest) Idle(ctx context.Context) bool {
 	}
 	for _, c := range clients {
 		// Use an invalid UNSUBSCRIBE as a barrier: its ERROR arrives after all events that the router has already sent.
-		_, _ = c.roundTrip(ctx, requestHead{msgType: wamp.Unsubscribe, id: wamp.MaxID}, &content{}, nil)
+		_, _ = c.roundTrip(ctx, requestHead{msgType: wamp.Unsubscribe, id: wamp.MaxID}, &outgoingContent{}, nil)
 		if !c.hasHandledEvents() {
 			return false
 		}

@@ -10,7 +10,7 @@ import (
 func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) wamp.Dict {
 	progress := d.Flags&cluster.ReceiveProgress != 0 && cl.session.Has(calleeProgress)
 	timeout := d.Timeout > 0 && reg.forwardTimeout
-	hidden := d.Flags&cluster.Disclosed == 0 && (!reg.discloseCaller || reg.anonymous) && namesCaller(d.Details)
+	hidden := d.Flags&cluster.Disclosed == 0 && (!reg.discloseCaller || reg.hidesCallers) && namesCaller(d.Details)
 	if d.URI == "" && d.Flags&cluster.Progress == 0 && !progress && !timeout && !hidden {
 		return d.Details
 	}

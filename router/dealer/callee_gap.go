@@ -25,9 +25,9 @@ type gap struct {
 	began        backlog.Moment
 	// awaitedSince is when the handover began to wait for a gap between long calls.
 	awaitedSince backlog.Moment
-	// trailedUntil is set when a long call ends and all other long calls began shortly after that call began. It is the time
+	// othersEndBy is set when a long call ends and all other long calls began shortly after that call began. It is the time
 	// by which the other calls are expected to end too, or 0; see longcalls.Gap.Trailed.
-	trailedUntil backlog.Moment
+	othersEndBy backlog.Moment
 }
 
 // AwaitGap implements contract.SlowCallee. It may be called from any goroutine.
@@ -56,15 +56,15 @@ func (cl *calleeSide) beginGap(ended *invocation) {
 	}
 	cl.gap.registration = ended.registration
 	cl.gap.began = now
-	if now >= cl.gap.trailedUntil+gapLength && ended.registration.history.Summary().Quick() && cl.isTrailed(ended) {
-		cl.gap.trailedUntil = now + backlog.Moment(longcalls.AffordablePause)
+	if now >= cl.gap.othersEndBy+gapLength && ended.registration.history.Summary().Quick() && cl.othersBeganSoonAfter(ended) {
+		cl.gap.othersEndBy = now + backlog.Moment(longcalls.AffordablePause)
 	}
 }
 
-// isTrailed reports whether long calls are open, and all of them began on the same registration as ended, at about the same
+// othersBeganSoonAfter reports whether long calls are open, and all of them began on the same registration as ended, at about the same
 // time or shortly after it. A long call from before the handover makes the result false, since the handover waits for that
 // call without pausing new calls. Called with mu held.
-func (cl *calleeSide) isTrailed(ended *invocation) bool {
+func (cl *calleeSide) othersBeganSoonAfter(ended *invocation) bool {
 	latest := longcalls.AffordablePause
 	if timeout := ended.registration.history.Summary().Timeout; timeout > 0 {
 		latest = min(latest, timeout*4/5) // a paused call needs part of its timeout to run
@@ -91,8 +91,8 @@ func (cl *calleeSide) describeGap() (described longcalls.Gap) {
 	if reg := cl.inGap(); reg != nil {
 		described.Procedure = &longcalls.Procedure{Match: reg.match, URI: reg.uri}
 	}
-	if cl.gap != nil && cl.gap.trailedUntil != 0 {
-		over := backlog.Now() - cl.gap.trailedUntil
+	if cl.gap != nil && cl.gap.othersEndBy != 0 {
+		over := backlog.Now() - cl.gap.othersEndBy
 		described.Trailed = over < gapLength
 		described.Overdue = described.Trailed && over >= 0
 	}

@@ -54,7 +54,7 @@ func TestTrailingCallMustEndWithinTheTimeoutOfPausedCalls(t *testing.T) {
 			time.Sleep(test.later)
 			cl.invocations.Put(2, invocation{registration: reg, since: backlog.Now()})
 			time.Sleep(longcalls.QuickCall)
-			if got := cl.isTrailed(first); got != test.trailed {
+			if got := cl.othersBeganSoonAfter(first); got != test.trailed {
 				t.Errorf("timeout %v, a call that began %v later: trailed is %t", test.timeout, test.later, got)
 			}
 		})

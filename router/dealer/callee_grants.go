@@ -20,7 +20,7 @@ func (cl *calleeSide) Recheck(registration wamp.ID, match wamp.Match, uri string
 		return
 	}
 	d := access.Decide(cl.session.Role(), access.Request{Action: auth.Register, Match: match, URI: uri}, reg.authorizerAnswer.Load())
-	reg.anonymous = !d.Allows(auth.Disclose)
+	reg.hidesCallers = !d.Allows(auth.Disclose)
 	cl.mu.Unlock()
 	if d.Refuses(auth.Register) {
 		cl.dealer.realm.NoteRevoked(cl.session.ID, match, uri)

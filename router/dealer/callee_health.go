@@ -18,7 +18,7 @@ import (
 func (cl *calleeSide) recordAnswer(inv *invocation, failure string) {
 	_, abandoned := inv.caller.(abandonedCaller)
 	obeysInterrupt := inv.killed && failure == wamp.ErrCanceled || inv.counted && failure != ""
-	if inv.caller == nil || !inv.registration.watched || obeysInterrupt {
+	if inv.caller == nil || !inv.registration.detectsOutliers || obeysInterrupt {
 		return
 	}
 	reg := inv.registration
@@ -49,7 +49,7 @@ func (r *registration) listsError(uri string) bool {
 // ownError returns the URI of a callee's ERROR, or "" if the callee only passes on the error of a nested call. The overload
 // or outage of one service must not eject the services that call it.
 func (i *invocation) ownError(m *wamp.Message) string {
-	if i.caller == nil || !i.registration.watched {
+	if i.caller == nil || !i.registration.detectsOutliers {
 		return m.URI
 	}
 	switch {
@@ -79,7 +79,7 @@ func reachedTimeout(timeout, elapsed time.Duration) bool {
 // sendsInterrupt is true if the callee gets INTERRUPT. With spec.queue, startAbandonTimer records the call's later failures.
 func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.Interruption, sendsInterrupt bool) {
 	reg := inv.registration
-	if !reg.watched {
+	if !reg.detectsOutliers {
 		return
 	}
 	timeout := cl.dealer.realm.DeclaredTimeout(reg.id)

@@ -7,26 +7,26 @@ import "github.com/wamp-operator/wamp-operator/router/wamp"
 
 // assignGivenID chooses the id that the client gets in REGISTERED, unless reg already has that id. Called with mu held.
 func (cl *calleeSide) assignGivenID(reg *registration) {
-	if reg.given != 0 {
+	if reg.givenID != 0 {
 		return
 	}
 	public := cl.dealer.realm.PublicID(reg.id, cl.session.ID)
-	reg.given = cl.session.GivenID(public)
+	reg.givenID = cl.session.GivenID(public)
 	// Use a random id if the cluster has already revoked the registration, or if the hashed ids of two registrations
 	// collide.
-	for public == 0 || cl.byGivenID[reg.given] != nil {
+	for public == 0 || cl.byGivenID[reg.givenID] != nil {
 		public = wamp.RandomID()
-		reg.given = public
+		reg.givenID = public
 	}
 	if cl.byGivenID == nil {
 		cl.byGivenID = map[wamp.ID]*registration{}
 	}
-	cl.byGivenID[reg.given] = reg
+	cl.byGivenID[reg.givenID] = reg
 }
 
-// findGiven translates the id that the client got in REGISTERED to the router's local id. It returns false if the session
+// localIDOf translates the id that the client got in REGISTERED to the router's local id. It returns false if the session
 // has no such registration.
-func (cl *calleeSide) findGiven(given wamp.ID) (wamp.ID, bool) {
+func (cl *calleeSide) localIDOf(given wamp.ID) (wamp.ID, bool) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	reg := cl.byGivenID[given]
@@ -43,7 +43,7 @@ func (cl *calleeSide) GivenID(registration wamp.ID) wamp.ID {
 	defer cl.mu.Unlock()
 	reg := cl.registrations[registration]
 	if reg != nil {
-		return reg.given
+		return reg.givenID
 	}
 	return 0
 }

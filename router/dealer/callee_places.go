@@ -68,7 +68,7 @@ func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason stri
 		return nil
 	}
 	outcome := strings.Clone(reason) // reason may point into a read buffer
-	watched := inv.overdue && reg.watched && timeout > 0
+	watched := inv.overdue && reg.detectsOutliers && timeout > 0
 	left := kept
 	step := kept
 	if watched {

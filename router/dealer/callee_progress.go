@@ -108,6 +108,6 @@ func (cl *calleeSide) invokeNext(id wamp.ID, inv *invocation, payload wamp.Paylo
 		details = cl.withTerm(details, inv.copy.term)
 	}
 	return cl.sendNextPiece(&wamp.Message{
-		Type: wamp.Invocation, Request: id, ID: inv.registration.given, Dict: details, Payload: payload,
+		Type: wamp.Invocation, Request: id, ID: inv.registration.givenID, Dict: details, Payload: payload,
 	})
 }

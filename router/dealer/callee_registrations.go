@@ -28,7 +28,7 @@ type registration struct {
 	declaredAs wamp.ID
 	// id is the procedure's local id on this router. It stays reserved until the registration is removed.
 	id               wamp.ID
-	given            wamp.ID // the id sent in REGISTERED; 0 until then
+	givenID          wamp.ID // the id sent in REGISTERED; 0 until then
 	uri              string
 	match            wamp.Match
 	authorizerAnswer atomic.Pointer[access.Answer]
@@ -36,7 +36,7 @@ type registration struct {
 	pendingRegisters int    // REGISTERs without an answer from the cluster
 	forwardTimeout   bool   // the callee enforces the timeouts of calls
 	discloseCaller   bool   // the callee requested the identity of callers
-	anonymous        bool   // the callee lacks the permission to see who calls
+	hidesCallers     bool   // the callee lacks the permission to see who calls
 	requestedLimit   int    // the concurrency that the callee requested; 0 is no limit
 	limit            int    // the effective concurrency limit; 0 is no limit
 	open             int    // open invocations
@@ -54,9 +54,9 @@ type registration struct {
 	removed bool
 	failing bool // the callee has answered no call since a call timed out
 	// silence adds up the time that timed-out calls have spent at a failing callee; see timeoutIsFailure.
-	silence time.Duration
-	watched bool                  // outlier detection applies; see cluster.Delivery.Watched
-	health  *cluster.CalleeHealth // outlier detection state; nil until a call has failed
+	silence         time.Duration
+	detectsOutliers bool                  // outlier detection applies; see cluster.Delivery.Watched
+	health          *cluster.CalleeHealth // outlier detection state; nil until a call has failed
 	// unanswered tracks the calls that callers have given up since the callee's last answer. It is nil if there are none.
 	unanswered *unansweredCalls
 	answeredAt backlog.Moment // time of the last answer; set only with outlier detection
@@ -227,7 +227,7 @@ func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, opti
 		reg.confirmed = true
 		cl.assignGivenID(reg)
 		cl.applyOptions(reg, options)
-		_ = send(cl.session, via, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.given})
+		_ = send(cl.session, via, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.givenID})
 	}
 	cl.dispatch(reg)
 	var queued []*queuedCall
@@ -247,7 +247,7 @@ func (cl *calleeSide) remove(id wamp.ID) []*queuedCall {
 		return nil
 	}
 	delete(cl.registrations, id)
-	delete(cl.byGivenID, reg.given)
+	delete(cl.byGivenID, reg.givenID)
 	cl.dealer.realm.ReleaseProcedureID(id)
 	reg.removed = true
 	cl.dealer.finishing.add(id, reg.open)
@@ -258,7 +258,7 @@ func (cl *calleeSide) remove(id wamp.ID) []*queuedCall {
 // Unregister handles UNREGISTER.
 func (cl *calleeSide) Unregister(m *wamp.Message) {
 	request := m.Request
-	id, ok := cl.findGiven(m.ID)
+	id, ok := cl.localIDOf(m.ID)
 	if !ok {
 		cl.session.Refuse(wamp.Unregister, request, wamp.ErrNoSuchRegistration, fmt.Sprintf("this session has no registration %d", m.ID))
 		return

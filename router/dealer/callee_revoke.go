@@ -35,7 +35,7 @@ func (cl *calleeSide) revoked(registration wamp.ID, reason string) {
 	back := cl.remove(registration)
 	if reg != nil && cl.session.Has(session.CalleeRevocation) {
 		w := wamp.StartDict(cl.session.Format(), nil)
-		w.Uint("registration", uint64(reg.given))
+		w.Uint("registration", uint64(reg.givenID))
 		if reason != "" {
 			w.Str("reason", reason)
 		}

@@ -22,7 +22,7 @@ func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limit
 		}
 	}
 	figures := cl.dealer.figures.Load()
-	covered := figures != nil && len(figures.covering) > 0
+	covered := figures != nil && len(figures.servicePatterns) > 0
 	if !covered && len(declared) < len(cl.registrations) { // iterate over the smaller map; either can be very large
 		for id := range declared {
 			add(id)

@@ -20,7 +20,7 @@ func (cl *callerSide) figuresOf(uri string) *Figures {
 	}
 	best := all.exact[uri]
 	switch {
-	case best != nil && !all.shared[best]:
+	case best != nil && !all.matchedByPattern[best]:
 		cl.cachedFrom = all
 		cl.cachedFigures = best
 		return best
@@ -32,7 +32,7 @@ func (cl *callerSide) figuresOf(uri string) *Figures {
 	}
 	id := cl.dealer.realm.Serving(uri)
 	if id != 0 {
-		if all.byID[id] == nil && all.covering[best] {
+		if all.byID[id] == nil && all.servicePatterns[best] {
 			return best
 		}
 		return all.byID[id] // nil if the procedure that gets the call is not declared

@@ -36,7 +36,7 @@ func (c *call) Memory() *budget.Budget { return c.client.memory }
 // session is woken when that may have changed. Once a session uses Ready, a call that exceeds limits.callMemory is accepted
 // without blocking the connection's reader, and later calls wait in the session's inbox until there is memory.
 func (cl *callerSide) Ready() bool {
-	cl.asksReady = true
+	cl.checksMemoryFirst = true
 	used := cl.memory.Used()
 	cl.overMemoryLimit = used > cl.dealer.memoryLimit || cl.overMemoryLimit && used > cl.memory.Limit()
 	if !cl.overMemoryLimit || cl.parent.hasInvocations() {
@@ -83,7 +83,7 @@ func (cl *callerSide) memoryExhausted() bool {
 // with open invocations waits at most briefly: its connection must be read, since its answers may free the memory.
 func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room) bool {
 	hasInvocations := cl.parent.hasInvocations()
-	if room.Of(cl.memory) && !cl.memoryExhausted() && (hasInvocations || cl.asksReady && !cl.session.Continues()) {
+	if room.Of(cl.memory) && !cl.memoryExhausted() && (hasInvocations || cl.checksMemoryFirst && !cl.session.Continues()) {
 		// The session may exceed its own memory limit, but not the router's.
 		size := copyOverhead + cl.call.Payload.Size()
 		room = cl.dealer.limits.Calls.Take(size)
@@ -134,7 +134,7 @@ func (cl *callerSide) mayUseSpare(size int) bool {
 		s.baseline = used
 	}
 	s.exhaustedAt = now
-	return cl.asksReady && (used == s.baseline || used+int64(size) <= s.baseline+spareBytes) && cl.memory.Spare(size)
+	return cl.checksMemoryFirst && (used == s.baseline || used+int64(size) <= s.baseline+spareBytes) && cl.memory.Spare(size)
 }
 
 const awaitAnswersAdvice = "wait for answers before calling again"

@@ -90,7 +90,7 @@ func (cl *callerSide) continueCall(m *wamp.Message) {
 	if c.killed.Load() {
 		return // the caller has canceled the call
 	}
-	if c.extras == nil || !c.extras.pieces {
+	if c.extras == nil || !c.extras.sentInPieces {
 		// The message continues another call, which was refused because it reused the request id of c.
 		return
 	}

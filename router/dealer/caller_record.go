@@ -63,7 +63,7 @@ func (c *call) record(outcome Outcome, errorURI string, took, served time.Durati
 // causeOf returns the cause under which the call appears in the call log, and false if it is not logged. A stream that has
 // begun is never logged as slow or as given up.
 func (c *call) causeOf(outcome Outcome, errorURI string, took time.Duration) (cause calllog.Cause, listed bool) {
-	streamed := c.extras != nil && (c.extras.streamed.Load() || c.extras.pieces)
+	streamed := c.extras != nil && (c.extras.streamed.Load() || c.extras.sentInPieces)
 	if (outcome == TimedOut || outcome == Canceled) && c.waitedForUnknownURI() {
 		return calllog.UnknownURI, true
 	}

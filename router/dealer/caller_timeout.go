@@ -18,14 +18,14 @@ import (
 // calls that name their callee.
 type callExtras struct {
 	// mu keeps the answers in order: no progressive result follows the final one.
-	mu            sync.Mutex
-	progress      bool // the caller accepts progressive results
-	pieces        bool // the caller sends the call in several CALL messages
-	stopped       bool
-	stream        streamPermission // for rechecking the permission of a progressive call
-	timeout       time.Duration    // maximum time until the first result, and between results
-	timeoutMillis uint32           // the timeout in milliseconds, without timeoutGrace
-	declared      bool             // the timeout comes from the declaration, not from CALL.Options
+	mu                sync.Mutex
+	progress          bool // the caller accepts progressive results
+	sentInPieces      bool // the caller sends the call in several CALL messages
+	stopped           bool
+	stream            streamPermission // for rechecking the permission of a progressive call
+	timeout           time.Duration    // maximum time until the first result, and between results
+	timeoutMillis     uint32           // the timeout in milliseconds, without timeoutGrace
+	timeoutIsDeclared bool             // the timeout comes from the declaration, not from CALL.Options
 	// hasOwnTimeout is true if CALL.Options has a timeout, even if the declared one is shorter.
 	hasOwnTimeout bool
 
@@ -114,7 +114,7 @@ func (c *call) expire() {
 		c.extras.stop()
 		c.extras.timedOutWaiting.Store(withdrawn)
 		text := fmt.Sprintf("no result within %v", c.extras.timeout)
-		if c.extras.declared {
+		if c.extras.timeoutIsDeclared {
 			text += ", the declared timeout of the procedure"
 		}
 		c.finishAs(c.client.session.TimeoutURI(), c.client.timeoutAnswer(text+": "+explanation, withdrawn))

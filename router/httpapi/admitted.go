@@ -15,21 +15,21 @@ var errRevoked = errors.New("the realm no longer admits the sender of this reque
 // errStopped is the error for a call that is still open when a stopping router gives up waiting for it.
 var errStopped = errors.New("the router stopped before the callee answered")
 
-// admitted is the set of a realm's HTTP requests that are authenticated and have not ended.
-type admitted struct{ requests atomic.Pointer[sync.Map] } // a pointer keeps Realm comparable
+// activeRequests is the set of a realm's HTTP requests that are authenticated and have not ended.
+type activeRequests struct{ requests atomic.Pointer[sync.Map] } // a pointer keeps Realm comparable
 
-func (a *admitted) set() *sync.Map {
+func (a *activeRequests) set() *sync.Map {
 	if a.requests.Load() == nil {
 		a.requests.CompareAndSwap(nil, new(sync.Map))
 	}
 	return a.requests.Load()
 }
 
-func (a *admitted) add(q *request) { a.set().Store(q, nil) }
+func (a *activeRequests) add(q *request) { a.set().Store(q, nil) }
 
-func (a *admitted) remove(q *request) { a.set().Delete(q) }
+func (a *activeRequests) remove(q *request) { a.set().Delete(q) }
 
-func (a *admitted) all() (requests []*request) {
+func (a *activeRequests) all() (requests []*request) {
 	for q := range a.set().Range {
 		requests = append(requests, q.(*request))
 	}

@@ -26,18 +26,18 @@ type Credentials struct {
 	ticket string
 	// proves verifies the request's signature, and is nil for an unsigned request. For a signed request, body, action and
 	// uri must be set before Check is called.
-	proves proof
+	proves signatureVerifier
 	scheme v1alpha1.SignatureScheme
 	body   []byte
 	action auth.Action
 	uri    string
 	// standardFallback verifies a Standard Webhooks signature that came in addition to the header of another scheme, or is
 	// nil. GitLab sends both if a webhook has a secret token and a signing token.
-	standardFallback proof
+	standardFallback signatureVerifier
 }
 
-// proof reports whether a request's signature or token is valid for secret and body.
-type proof func(secret, body []byte) bool
+// signatureVerifier reports whether a request's signature or token is valid for secret and body.
+type signatureVerifier func(secret, body []byte) bool
 
 // Check authenticates the sender of a request by the rules of a realm.
 func (c *Credentials) Check(ctx context.Context, rules *auth.Realm, a *auth.Attempt) (auth.Identity, error) {
@@ -58,7 +58,7 @@ func (c *Credentials) Check(ctx context.Context, rules *auth.Realm, a *auth.Atte
 	return rules.AdmitAnonymous(ctx, a)
 }
 
-func (c *Credentials) checkSigned(rules *auth.Realm, scheme v1alpha1.SignatureScheme, proves proof) (auth.Identity, error) {
+func (c *Credentials) checkSigned(rules *auth.Realm, scheme v1alpha1.SignatureScheme, proves signatureVerifier) (auth.Identity, error) {
 	return rules.AdmitSigned(auth.SignedRequest{
 		AuthID: c.AuthID, Scheme: scheme, Action: c.action, URI: c.uri, Ambiguous: c.ambiguous(scheme),
 		Proves: func(secret []byte) bool { return proves(secret, c.body) },

@@ -185,7 +185,7 @@ func (q *request) sendWaiting() bool {
 			return false
 		}
 		events[i] = nil
-		q.unread.give(cap(text))
+		q.unread.refund(cap(text))
 	}
 	return ok
 }

@@ -17,7 +17,7 @@ import (
 type exchange struct {
 	info    *transport.Info
 	via     backlog.Via
-	unread  *account
+	unread  *unreadAccount
 	answers chan *answer // has a capacity of 1
 
 	refusedInMinority atomic.Bool

@@ -17,11 +17,11 @@ import (
 
 // The warnings for options that have no effect where the request has put them.
 const (
-	inQuery   = "ignoring a query parameter of an HTTP request: an option selects receivers only in the field options of the body"
-	inBody    = "ignoring a field of an HTTP request: an option selects receivers only in the field options of the body"
-	inKwargs  = "sending a keyword argument of an HTTP request as data: an option selects receivers only in the field options of the body"
-	inWebhook = "sending an option of an HTTP request as data: the body of a webhook selects no receivers"
-	notStream = "ignoring a query parameter of an HTTP request: only stream=true asks for a stream"
+	warnOptionInQuery   = "ignoring a query parameter of an HTTP request: an option selects receivers only in the field options of the body"
+	warnOptionInBody    = "ignoring a field of an HTTP request: an option selects receivers only in the field options of the body"
+	warnOptionInKwargs  = "sending a keyword argument of an HTTP request as data: an option selects receivers only in the field options of the body"
+	warnOptionInWebhook = "sending an option of an HTTP request as data: the body of a webhook selects no receivers"
+	warnStreamValue     = "ignoring a query parameter of an HTTP request: only stream=true asks for a stream"
 )
 
 // audienceOption matches names such as "eligible", "exclude_authid" and "eligibleAuthid", but not "excluded".
@@ -40,13 +40,13 @@ func (q *request) selectsReceivers(name string) bool {
 func (q *request) logMisplacedOptions(in *input) {
 	logOnce := func(line, name string) {
 		name = strings.Clone(clientlog.Truncate(name))
-		if q.realm.misplaced.First(line, name) {
+		if q.realm.optionWarnings.First(line, name) {
 			cmp.Or(q.server.cfg.Sessions.Logger, slog.Default()).Warn(line,
 				"realm", q.realm.Name, "option", name, q.operation.field, strings.Clone(clientlog.Truncate(in.uri)))
 		}
 	}
 	if q.results == nil && q.streamValue() != "false" {
-		logOnce(notStream, streamParameter)
+		logOnce(warnStreamValue, streamParameter)
 	}
 	check := func(line, name string) {
 		if q.selectsReceivers(name) {
@@ -61,25 +61,25 @@ func (q *request) logMisplacedOptions(in *input) {
 	}
 	if q.r.URL.RawQuery != "" {
 		for name := range q.r.URL.Query() {
-			check(inQuery, name)
+			check(warnOptionInQuery, name)
 		}
 	}
 	if q.isWebhook() {
 		if options, ok := in.fields.Get("options"); ok {
-			checkAll(inWebhook, options)
+			checkAll(warnOptionInWebhook, options)
 		}
 		return
 	}
 	if q.lenient() {
 		for name := range in.fields.All() {
-			check(inBody, name)
+			check(warnOptionInBody, name)
 		}
 	}
 	kwargs := wamp.Dict{Format: in.payload.Format, Raw: in.payload.Kwargs}
 	for name, value := range kwargs.All() {
-		check(inKwargs, name)
+		check(warnOptionInKwargs, name)
 		if name == "options" {
-			checkAll(inKwargs, value)
+			checkAll(warnOptionInKwargs, value)
 		}
 	}
 }

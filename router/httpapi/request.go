@@ -41,7 +41,7 @@ type request struct {
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
 	output   output
-	unread   account
+	unread   unreadAccount
 	releases []func() // free the memory of the request body
 }
 
@@ -106,7 +106,7 @@ func (q *request) open(streamed bool) {
 	if q.operation.action == auth.Publish {
 		sessionCtx = q.detachFromClient()
 	}
-	q.unread = account{pool: &q.server.unread, stalled: q.output.stalled, drop: q.end}
+	q.unread = unreadAccount{pool: &q.server.unread, stalled: q.output.stalled, drop: q.end}
 	q.exchange = &exchange{info: q.r.Info(), unread: &q.unread, answers: make(chan *answer, 1)}
 	q.longLived = streamed || q.operation.stream || q.operation.action == auth.Publish && q.eventMode() == batchMode
 	var conn session.Conn = q.exchange

@@ -26,8 +26,8 @@ const maxBlock = budget.Small / 2
 // error.
 type resultStream struct {
 	*stream
-	// farBehind is how many bytes may be queued before the callee is slowed down, as for a WAMP caller.
-	farBehind int
+	// slowDownBytes is how many bytes may be queued before the callee is slowed down, as for a WAMP caller.
+	slowDownBytes int
 	// lastBlock is the length of the block that takeBlock returned last. It is used to size the next block. Guarded by mu.
 	lastBlock int
 }
@@ -35,7 +35,7 @@ type resultStream struct {
 var _ contract.LagReporter = (*resultStream)(nil)
 
 func newResultStream(x *exchange, cfg *Config, end func(error)) *resultStream {
-	return &resultStream{stream: newStream(x, "", cfg, end), farBehind: (cfg.MaxBacklog - cfg.MaxBody) / 4}
+	return &resultStream{stream: newStream(x, "", cfg, end), slowDownBytes: (cfg.MaxBacklog - cfg.MaxBody) / 4}
 }
 
 // Send implements session.Conn.
@@ -69,7 +69,7 @@ func (s *resultStream) SendVia(_ *backlog.Via, m *wamp.Message) error { return s
 func (s *resultStream) FarBehind() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.bytes > s.soft && (s.bytes > s.farBehind || s.unread.pool.underMemoryPressure())
+	return s.bytes > s.softLimit && (s.bytes > s.slowDownBytes || s.unread.pool.underMemoryPressure())
 }
 
 // takeBlock dequeues the oldest block of progressive results, or returns nil. Taking one block at a time lowers the number
@@ -85,7 +85,7 @@ func (s *resultStream) takeBlock() []byte {
 	s.waiting = s.waiting[1:]
 	s.bytes -= len(block)
 	s.lastBlock = len(block)
-	if s.bytes <= s.soft {
+	if s.bytes <= s.softLimit {
 		s.signalRoom()
 	}
 	return block

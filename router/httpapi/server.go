@@ -26,12 +26,12 @@ type Realm struct {
 	Broker *broker.Broker
 	Access *atomic.Pointer[auth.Realm]
 
-	procedures  atomic.Pointer[[]Procedure]
-	open        atomic.Int64
-	admitted    admitted
-	misplaced   loglimit.Once
-	uploads     uploads
-	uploadsOnce sync.Once
+	procedures     atomic.Pointer[[]Procedure]
+	open           atomic.Int64
+	admitted       activeRequests
+	optionWarnings loglimit.Once
+	uploads        uploads
+	uploadsOnce    sync.Once
 }
 
 // Open returns the number of the realm's HTTP calls that are still in progress.
@@ -72,7 +72,7 @@ type Server struct {
 	cfg       Config
 	rateLimit *rateLimit
 	uploads   uploads
-	unread    unread
+	unread    unreadBudget
 	open      atomic.Int64
 	// endStreams is closed at the start of Drain, to end the event streams, whose clients reconnect. stop is closed when the
 	// drain times out, to end all open requests.
@@ -91,7 +91,7 @@ func New(cfg Config) *Server {
 	return &Server{
 		refusing: refusing, beginRefusing: beginRefusing,
 		cfg: cfg, rateLimit: newRateLimit(cfg.Rate, cfg.Burst, cfg.RateExempt), endStreams: make(chan struct{}), stop: make(chan struct{}),
-		uploads: newUploads(cfg.Memory.Limit()), unread: unread{memory: cfg.Memory, large: map[*account]struct{}{}},
+		uploads: newUploads(cfg.Memory.Limit()), unread: unreadBudget{memory: cfg.Memory, large: map[*unreadAccount]struct{}{}},
 	}
 }
 

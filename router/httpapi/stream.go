@@ -18,11 +18,11 @@ import (
 // the request's goroutine writes them.
 type stream struct {
 	*exchange
-	topic      string // the subscribed topic, for events whose details omit it (exact match)
-	endRequest func(cause error)
-	soft, hard int
+	topic                string // the subscribed topic, for events whose details omit it (exact match)
+	endRequest           func(cause error)
+	softLimit, hardLimit int
 	// hasOlderRouters reports whether some routers of the cluster would refuse an event ID that includes a history position.
-	mixed func() bool
+	hasOlderRouters func() bool
 	// position is the latest position in the event history. It needs no lock, because the broker sends one event at a time.
 	position string
 	ready    chan struct{} // signals that events are queued, or that the stream has ended
@@ -35,7 +35,7 @@ type stream struct {
 }
 
 func newStream(x *exchange, topic string, cfg *Config, end func(error)) *stream {
-	return &stream{exchange: x, topic: topic, endRequest: end, mixed: cfg.Mixed, soft: cfg.Backlog, hard: cfg.MaxBacklog, ready: make(chan struct{}, 1)}
+	return &stream{exchange: x, topic: topic, endRequest: end, hasOlderRouters: cfg.Mixed, softLimit: cfg.Backlog, hardLimit: cfg.MaxBacklog, ready: make(chan struct{}, 1)}
 }
 
 // Send implements session.Conn.
@@ -59,7 +59,7 @@ func (s *stream) Send(m *wamp.Message) error {
 // push appends text to the queue. If that would exceed the hard limit or the memory budget, it ends the request instead.
 // Called with mu held.
 func (s *stream) push(text []byte) error {
-	if s.bytes > 0 && s.bytes+len(text) > s.hard || !s.unread.take(cap(text)) {
+	if s.bytes > 0 && s.bytes+len(text) > s.hardLimit || !s.unread.take(cap(text)) {
 		s.endRequest(transport.ErrOverflow)
 		s.end()
 		return transport.ErrOverflow
@@ -77,7 +77,7 @@ func (s *stream) format(m *wamp.Message) (text []byte) {
 		s.position = strings.Clone(at)
 	}
 	notice, isNotice := m.Dict.Str(cursor.NoticeKey)
-	if s.position != "" && (s.mixed == nil || !s.mixed()) {
+	if s.position != "" && (s.hasOlderRouters == nil || !s.hasOlderRouters()) {
 		text = fmt.Appendf(text, "id: %d-%d-%s\n", m.Publication, time.Now().UnixMicro(), s.position)
 	} else if !isNotice {
 		text = fmt.Appendf(text, "id: %d-%d\n", m.Publication, time.Now().UnixMicro())
@@ -111,20 +111,20 @@ func (s *stream) SendEncoded(message []byte) error {
 func (s *stream) Full() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.bytes > s.soft
+	return s.bytes > s.softLimit
 }
 
 // Output implements contract.OutputReporter.
 func (s *stream) Output() contract.Output {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return contract.Output{Unread: s.bytes, SoftLimit: s.soft, HardLimit: s.hard, Closed: s.ended}
+	return contract.Output{Unread: s.bytes, SoftLimit: s.softLimit, HardLimit: s.hardLimit, Closed: s.ended}
 }
 
 // WaitRoom implements session.Conn.
 func (s *stream) WaitRoom(ctx context.Context) error {
 	s.mu.Lock()
-	if s.bytes <= s.soft {
+	if s.bytes <= s.softLimit {
 		s.mu.Unlock()
 		return nil
 	}

@@ -64,7 +64,7 @@ func (q *request) streamCall(in *input) bool {
 	c := streamedCall{request: q, caller: q.startCall(in), keepAlive: time.NewTicker(statusWait)}
 	defer c.keepAlive.Stop()
 	q.exchange.via.Flush()
-	stopWatching := context.AfterFunc(q.server.refusing, c.followDrain)
+	stopWatching := context.AfterFunc(q.server.refusing, c.endOnDrain)
 	defer stopWatching()
 	if a := c.forward(); a != nil && c.sendProgress() && c.sendLast(a) {
 		return a.error == ""
@@ -103,10 +103,10 @@ func (c *streamedCall) forward() *answer {
 	}
 }
 
-// followDrain ends a streamed call early when the router stops. It refuses a call that still waits for a callee. It ends a
+// endOnDrain ends a streamed call early when the router stops. It refuses a call that still waits for a callee. It ends a
 // running call if the procedure has duringHandover: End, or if the router's drain times out. It has its own goroutine, since
 // a slow client can block the request's goroutine in a write.
-func (c *streamedCall) followDrain() {
+func (c *streamedCall) endOnDrain() {
 	check := time.NewTicker(stoppingCheck)
 	defer check.Stop()
 	for {
@@ -138,7 +138,7 @@ func (c *streamedCall) sendProgress() bool {
 		if !c.write(block) {
 			return false
 		}
-		c.unread.give(cap(block))
+		c.unread.refund(cap(block))
 	}
 	return c.ctx.Err() == nil
 }

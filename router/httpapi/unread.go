@@ -13,20 +13,20 @@ import (
 // budget.
 var errNoMemory = errors.New("the router has no memory left for the answer (limits.memory)")
 
-// unread tracks the bytes of results and events that HTTP clients have yet to read. They may use three eighths of the
+// unreadBudget tracks the bytes of results and events that HTTP clients have yet to read. They may use three eighths of the
 // router's memory budget, or one eighth while the budget is exhausted. Beyond that, requests are dropped, so that clients
 // that do read are still served. Each request may always hold budget.Small bytes.
-type unread struct {
+type unreadBudget struct {
 	memory *budget.Budget
 
 	mu    sync.Mutex
 	bytes int64
-	large map[*account]struct{} // the accounts that hold more than budget.Small
+	large map[*unreadAccount]struct{} // the accounts that hold more than budget.Small
 }
 
-// account tracks the bytes that the client of one HTTP request has yet to read.
-type account struct {
-	pool    *unread
+// unreadAccount tracks the bytes that the client of one HTTP request has yet to read.
+type unreadAccount struct {
+	pool    *unreadBudget
 	stalled func() bool
 	drop    func(cause error) // must not block
 
@@ -36,7 +36,7 @@ type account struct {
 }
 
 // take charges n bytes to the account. If they do not fit in memory, it drops the request and returns false.
-func (a *account) take(n int) bool {
+func (a *unreadAccount) take(n int) bool {
 	u := a.pool
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -56,14 +56,14 @@ func (a *account) take(n int) bool {
 	return true
 }
 
-func (u *unread) fits(n int) bool {
+func (u *unreadBudget) fits(n int) bool {
 	limit, after := u.memory.Limit(), u.bytes+int64(n)
 	return limit == 0 || len(u.large) == 0 || after <= limit/8 || after <= limit/8*3 && u.memory.Used()+int64(n) <= limit
 }
 
 // underMemoryPressure reports whether the responses that HTTP clients have yet to read use more than an eighth of the
 // router's memory budget, or more than half of that budget is in use overall.
-func (u *unread) underMemoryPressure() bool {
+func (u *unreadBudget) underMemoryPressure() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	limit := u.memory.Limit()
@@ -73,14 +73,14 @@ func (u *unread) underMemoryPressure() bool {
 // makeRoom cancels other requests until n more bytes fit in memory for the request of taker, and reports whether they fit.
 // It starts with the request with the most unread bytes. It cancels a request only if its client has stopped reading, or if
 // it holds at least twice as much as taker would.
-func (u *unread) makeRoom(taker *account, n int) bool {
-	var slow []*account
+func (u *unreadBudget) makeRoom(taker *unreadAccount, n int) bool {
+	var slow []*unreadAccount
 	for a := range u.large {
 		if a != taker && (a.bytes >= 2*(taker.bytes+n) || a.stalled()) {
 			slow = append(slow, a)
 		}
 	}
-	slices.SortFunc(slow, func(a, b *account) int { return cmp.Compare(b.bytes, a.bytes) })
+	slices.SortFunc(slow, func(a, b *unreadAccount) int { return cmp.Compare(b.bytes, a.bytes) })
 	for _, a := range slow {
 		if a.evict(); u.fits(n) {
 			return true
@@ -89,8 +89,8 @@ func (u *unread) makeRoom(taker *account, n int) bool {
 	return false
 }
 
-// give returns n bytes to the memory budget, after they were written to the client.
-func (a *account) give(n int) {
+// refund returns n bytes to the memory budget, after they were written to the client.
+func (a *unreadAccount) refund(n int) {
 	a.pool.mu.Lock()
 	defer a.pool.mu.Unlock()
 	if !a.closed {
@@ -99,7 +99,7 @@ func (a *account) give(n int) {
 }
 
 // close returns all bytes of the account to the memory budget. Later calls of take fail.
-func (a *account) close() {
+func (a *unreadAccount) close() {
 	a.pool.mu.Lock()
 	defer a.pool.mu.Unlock()
 	a.closed = true
@@ -107,13 +107,13 @@ func (a *account) close() {
 }
 
 // evict releases the account's memory and cancels its request. a.pool.mu must be held, as for release.
-func (a *account) evict() {
+func (a *unreadAccount) evict() {
 	a.closed = true
 	a.release(a.bytes)
 	a.drop(errNoMemory)
 }
 
-func (a *account) release(n int) {
+func (a *unreadAccount) release(n int) {
 	a.pool.bytes -= int64(n)
 	a.pool.memory.Give(n)
 	if a.bytes -= n; a.bytes <= budget.Small {

@@ -13,7 +13,7 @@ func TestUnreadDropsClientsThatDoNotRead(t *testing.T) {
 	memory := budget.New(16*mib, nil) // 6 MiB may be unread
 	u := &New(Config{Memory: memory}).unread
 	var dropped []string
-	var all []*account
+	var all []*unreadAccount
 	for _, step := range []struct {
 		name    string
 		bytes   int
@@ -27,7 +27,7 @@ func TestUnreadDropsClientsThatDoNotRead(t *testing.T) {
 		{"modest", 2 * mib, false, []string{"large"}},
 	} {
 		dropped = nil
-		a := &account{pool: u, stalled: func() bool { return step.stalled }, drop: func(error) { dropped = append(dropped, step.name) }}
+		a := &unreadAccount{pool: u, stalled: func() bool { return step.stalled }, drop: func(error) { dropped = append(dropped, step.name) }}
 		if ok := a.take(step.bytes); ok == slices.Contains(step.drops, step.name) || !slices.Equal(dropped, step.drops) {
 			t.Errorf("%s: taken %t, dropped %q, want %q", step.name, ok, dropped, step.drops)
 		}
@@ -37,7 +37,7 @@ func TestUnreadDropsClientsThatDoNotRead(t *testing.T) {
 		t.Errorf("%d bytes are counted", got)
 	}
 	for _, a := range all {
-		a.give(1)
+		a.refund(1)
 		a.close()
 	}
 	if memory.Used() != 0 || len(u.large) != 0 {

@@ -29,7 +29,7 @@ const webhookParameter = "webhook"
 var webhookProofs = []struct {
 	header string
 	scheme v1alpha1.SignatureScheme
-	read   func(r *http.Request, value string, now time.Time) (proves proof, why string)
+	read   func(r *http.Request, value string, now time.Time) (proves signatureVerifier, why string)
 }{
 	{"X-Hub-Signature-256", v1alpha1.SchemeGitHub, gitHubProof},
 	{"X-Gitlab-Token", v1alpha1.SchemeGitLab, gitLabProof},
@@ -75,7 +75,7 @@ func hmacSHA256(secret []byte, parts ...[]byte) []byte {
 
 // gitHubProof returns a verifier for the header X-Hub-Signature-256, or the reason why value is malformed. It follows
 // GitHub's "Validating webhook deliveries".
-func gitHubProof(_ *http.Request, value string, _ time.Time) (proof, string) {
+func gitHubProof(_ *http.Request, value string, _ time.Time) (signatureVerifier, string) {
 	signature, err := hex.DecodeString(strings.TrimPrefix(value, "sha256="))
 	if err != nil {
 		return nil, "the header X-Hub-Signature-256 is malformed"
@@ -84,7 +84,7 @@ func gitHubProof(_ *http.Request, value string, _ time.Time) (proof, string) {
 }
 
 // gitLabProof returns a verifier that compares value, the token of a GitLab webhook, with the secret in constant time.
-func gitLabProof(_ *http.Request, value string, _ time.Time) (proof, string) {
+func gitLabProof(_ *http.Request, value string, _ time.Time) (signatureVerifier, string) {
 	given := sha256.Sum256([]byte(value))
 	return func(secret, _ []byte) bool {
 		wanted := sha256.Sum256(secret)
@@ -94,7 +94,7 @@ func gitLabProof(_ *http.Request, value string, _ time.Time) (proof, string) {
 
 // stripeProof returns a verifier for the header Stripe-Signature, or the reason why value is invalid. The header is
 // t=TIME,v1=SIGNATURE, with one v1 for each of Stripe's currently valid secrets.
-func stripeProof(_ *http.Request, value string, now time.Time) (proof, string) {
+func stripeProof(_ *http.Request, value string, now time.Time) (signatureVerifier, string) {
 	var stamp string
 	var signatures [][]byte
 	for field := range strings.SplitSeq(value, ",") {
@@ -119,7 +119,7 @@ func stripeProof(_ *http.Request, value string, now time.Time) (proof, string) {
 
 // standardProof returns a verifier for a Standard Webhooks signature, or the reason why the timestamp is invalid. The
 // secrets of that specification are in base64, with the prefix whsec_.
-func standardProof(r *http.Request, value string, now time.Time) (proof, string) {
+func standardProof(r *http.Request, value string, now time.Time) (signatureVerifier, string) {
 	id, stamp := r.Header.Get("Webhook-Id"), r.Header.Get("Webhook-Timestamp")
 	if why := checkTimestamp("Webhook-Timestamp", stamp, now); why != "" {
 		return nil, why

@@ -53,7 +53,7 @@ func (m *Meta) Event(e *cluster.MetaEvent) {
 		excluded = []wamp.ID{e.Info.Session}
 	}
 	if e.ID != 0 {
-		excluded = m.publishWithGivenIDs(topic, e)
+		excluded = m.publishWithSessionSpecificIDs(topic, e)
 	}
 	m.broker.PublishLocal(topic, wamp.MustPayload(wamp.MessagePack, args, nil), excluded...)
 }

@@ -117,9 +117,9 @@ func (m *Meta) findSubscription(a *arguments, id wamp.ID) (s cluster.Subscriptio
 	return s, ok
 }
 
-// publishWithGivenIDs sends the meta event e separately to each subscriber that knows the registration or subscription by a
+// publishWithSessionSpecificIDs sends the meta event e separately to each subscriber that knows the registration or subscription by a
 // session-specific id. It returns these sessions, sorted.
-func (m *Meta) publishWithGivenIDs(topic string, e *cluster.MetaEvent) (served []wamp.ID) {
+func (m *Meta) publishWithSessionSpecificIDs(topic string, e *cluster.MetaEvent) (served []wamp.ID) {
 	for receiver := range m.broker.SubscribersWithOwnIDs(topic) {
 		own := *e
 		switch {

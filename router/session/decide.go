@@ -21,21 +21,21 @@ type accessState struct {
 	lastRole atomic.Pointer[cachedRole]
 	// prefetched lists the authorizer's answers that were fetched while the current message waited in the inbox, or is nil.
 	// Each answer is used once.
-	prefetched *reply
+	prefetched *authorizerReply
 	// lastAnswer is the authorizer's answer in the latest permission check, or nil if that check needed no authorizer.
 	lastAnswer *access.Answer
 }
 
-// reply is a question to an authorizer, with the authorizer's answer.
-type reply struct {
+// authorizerReply is a question to an authorizer, with the authorizer's answer.
+type authorizerReply struct {
 	question *access.Question
 	answer   *access.Answer
 	// next is the authorizer's reply about a second permission that the same message needs, or nil.
-	next *reply
+	next *authorizerReply
 }
 
-// questions holds the questions that an authorizer must answer before a message can be handled. Each may be nil.
-type questions struct {
+// authorizerQuestions holds the questions that an authorizer must answer before a message can be handled. Each may be nil.
+type authorizerQuestions struct {
 	// own asks for the permission for the message's own URI.
 	own *access.Question
 	// second asks the authorizer for the additional permission needed to look up callees or to call a specific callee; see
@@ -43,7 +43,7 @@ type questions struct {
 	second *access.Question
 }
 
-func (q questions) empty() bool { return q.own == nil && q.second == nil }
+func (q authorizerQuestions) empty() bool { return q.own == nil && q.second == nil }
 
 // Decide authorizes r by the realm's current permissions. If an authorizer has to decide, Decide waits for its answer and
 // returns that too. Only the goroutine that reads the connection may call it.
@@ -64,7 +64,7 @@ func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, 
 }
 
 // takePrefetched removes and returns the first prefetched authorizer reply if it is about r. Otherwise it returns nil.
-func (s *Session) takePrefetched(r access.Request) *reply {
+func (s *Session) takePrefetched(r access.Request) *authorizerReply {
 	early := s.prefetched
 	if early == nil || early.question.Request != r {
 		return nil
@@ -122,10 +122,10 @@ func (s *Session) answerTo(by auth.Authorizer, r access.Request, options wamp.Di
 
 // questionsFor returns the questions that an authorizer must answer before m can be handled. Only the goroutine that reads
 // the connection may call it.
-func (s *Session) questionsFor(m *wamp.Message) questions {
+func (s *Session) questionsFor(m *wamp.Message) authorizerQuestions {
 	role := s.Role()
 	if !role.HasAuthorizer() || s.Authorize != nil || s.cfg.Authorizers == nil {
-		return questions{}
+		return authorizerQuestions{}
 	}
 	r := access.Request{Action: requestActions[m.Type], URI: m.URI}
 	var err error
@@ -134,13 +134,13 @@ func (s *Session) questionsFor(m *wamp.Message) questions {
 		r.Match, err = wamp.ParseMatch(name)
 	}
 	if r.Action == 0 || err != nil || s.CheckURI(r.URI, r.Match) != nil || m.Type == wamp.Call && contract.IsLeaseProcedure(m.URI) {
-		return questions{}
+		return authorizerQuestions{}
 	}
 	if m.Type == wamp.Call && (move.IsProcedure(m.URI) || m.URI == contract.RenewTokenProcedure) {
-		return questions{}
+		return authorizerQuestions{}
 	}
 	own, refused := s.questionAbout(role, r, m.Dict)
-	q := questions{own: own}
+	q := authorizerQuestions{own: own}
 	if refused || m.Type != wamp.Call {
 		return q
 	}
@@ -184,7 +184,7 @@ var requestActions = map[wamp.MessageType]auth.Action{
 
 // askInOrder sends the questions of q, which must not be empty, to the authorizer and waits for the answers. It skips the
 // second question if the first answer refuses the message. It may be called from any goroutine.
-func (s *Session) askInOrder(q questions) *reply {
+func (s *Session) askInOrder(q authorizerQuestions) *authorizerReply {
 	if q.own == nil {
 		return s.ask(q.second)
 	}
@@ -196,7 +196,7 @@ func (s *Session) askInOrder(q questions) *reply {
 }
 
 // ask sends q to the authorizer and waits for the answer. It may be called from any goroutine.
-func (s *Session) ask(q *access.Question) *reply {
+func (s *Session) ask(q *access.Question) *authorizerReply {
 	who := &s.Identity
 	about := map[string]any{
 		"realm": s.Realm, "session": uint64(s.ID), "authid": who.AuthID, "authrole": who.Role.Name,
@@ -213,7 +213,7 @@ func (s *Session) ask(q *access.Question) *reply {
 	answer := s.cache.Fill(q, func() *access.Answer {
 		return s.cfg.Authorizers.Ask(s.ctx, access.Asker{ID: s.ID, Details: about, Gone: s.PeerClosed}, q)
 	})
-	return &reply{question: q, answer: answer}
+	return &authorizerReply{question: q, answer: answer}
 }
 
 // Role returns the session's role in the realm's current configuration, or nil. It may be called from any goroutine.

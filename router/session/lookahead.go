@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxInquiries is the maximum number of concurrent authorizer calls for one session.
-const maxInquiries = 64
+// maxAuthorizerCalls is the maximum number of concurrent authorizer calls for one session.
+const maxAuthorizerCalls = 64
 
 // answerGrace is how long a new answer of an authorizer stays valid for its request, even if the authorizer has invalidated
 // its answers meanwhile. Without it, an authorizer that invalidates faster than it answers would block all requests. The
@@ -21,32 +21,32 @@ const answerGrace = time.Second
 // the inbox.
 type lookahead struct {
 	// nextToAuthorize is the oldest waiting request that has not yet been checked for whether it needs an authorizer call.
-	unasked *list.Element
+	nextToAuthorize *list.Element
 	// first maps a message type and URI to the first authorizer call about them. Later requests with the same key wait for
 	// its answer, since that may be cacheable.
-	first map[inquiryKey]*inquiry
+	first map[authorizerCallKey]*authorizerCall
 }
 
-type inquiryKey struct {
+type authorizerCallKey struct {
 	request wamp.MessageType
 	uri     string
 }
 
-// inquiry is the background authorization of one waiting request. reply is nil until the authorizer has answered.
-type inquiry struct {
-	reply   atomic.Pointer[reply]
+// authorizerCall is the background authorization of one waiting request. reply is nil until the authorizer has answered.
+type authorizerCall struct {
+	reply   atomic.Pointer[authorizerReply]
 	arrived time.Time // when the answer arrived; written before reply is stored
 }
 
-func (i *inquiry) answered() bool { return i.reply.Load() != nil }
+func (i *authorizerCall) answered() bool { return i.reply.Load() != nil }
 
 // hasStaleAnswer reports whether the authorizer's answer about r has been invalidated, and is older than answerGrace.
 func (s *Session) hasStaleAnswer(r *request) bool {
-	if r.inquiry == nil {
+	if r.authorization == nil {
 		return false
 	}
-	got := r.inquiry.reply.Load()
-	return got != nil && !s.cfg.Authorizers.Current(got.answer) && time.Since(r.inquiry.arrived) > answerGrace
+	got := r.authorization.reply.Load()
+	return got != nil && !s.cfg.Authorizers.Current(got.answer) && time.Since(r.authorization.arrived) > answerGrace
 }
 
 // decidable reports whether the oldest request can be authorized without waiting. It also starts the authorizer calls for
@@ -54,29 +54,29 @@ func (s *Session) hasStaleAnswer(r *request) bool {
 func (s *Session) decidable(oldest *request) bool {
 	in := s.inbox
 	if s.hasStaleAnswer(oldest) {
-		in.unasked = oldest.element // the answers about later requests are likely to be stale too
+		in.nextToAuthorize = oldest.element // the answers about later requests are likely to be stale too
 	}
 	// Check the oldest request each time, since its cached answer may have expired.
-	if !s.inquire(oldest) {
+	if !s.startAuthorizerCall(oldest) {
 		return false
 	}
-	for in.unasked != nil && s.inquire(in.unasked.Value.(*request)) {
-		in.unasked = in.unasked.Next()
+	for in.nextToAuthorize != nil && s.startAuthorizerCall(in.nextToAuthorize.Value.(*request)) {
+		in.nextToAuthorize = in.nextToAuthorize.Next()
 	}
-	return oldest.inquiry == nil || oldest.inquiry.answered()
+	return oldest.authorization == nil || oldest.authorization.answered()
 }
 
-// inquire starts an authorizer call about r, if r needs one. It returns false if the answer to another authorizer call has
+// startAuthorizerCall starts an authorizer call about r, if r needs one. It returns false if the answer to another authorizer call has
 // to arrive first.
-func (s *Session) inquire(r *request) bool {
+func (s *Session) startAuthorizerCall(r *request) bool {
 	if s.hasStaleAnswer(r) {
-		r.inquiry = nil
+		r.authorization = nil
 	}
-	if r.inquiry != nil {
+	if r.authorization != nil {
 		return true
 	}
 	in := s.inbox
-	first := in.first[inquiryKey{r.Type, r.URI}]
+	first := in.first[authorizerCallKey{r.Type, r.URI}]
 	if first != nil && !first.answered() {
 		return false
 	}
@@ -84,23 +84,23 @@ func (s *Session) inquire(r *request) bool {
 	if open.empty() {
 		return true
 	}
-	if s.inquiries.Load() >= maxInquiries {
+	if s.authorizerCalls.Load() >= maxAuthorizerCalls {
 		return false
 	}
-	r.inquiry = &inquiry{}
-	s.inquiries.Add(1)
-	go func(i *inquiry) {
+	r.authorization = &authorizerCall{}
+	s.authorizerCalls.Add(1)
+	go func(i *authorizerCall) {
 		got := s.askInOrder(open)
 		i.arrived = time.Now()
 		i.reply.Store(got)
-		s.inquiries.Add(-1)
+		s.authorizerCalls.Add(-1)
 		s.Wake()
-	}(r.inquiry)
+	}(r.authorization)
 	if first == nil {
-		if in.first == nil || len(in.first) >= maxInquiries {
-			in.first = map[inquiryKey]*inquiry{}
+		if in.first == nil || len(in.first) >= maxAuthorizerCalls {
+			in.first = map[authorizerCallKey]*authorizerCall{}
 		}
-		in.first[inquiryKey{r.Type, strings.Clone(r.URI)}] = r.inquiry
+		in.first[authorizerCallKey{r.Type, strings.Clone(r.URI)}] = r.authorization
 	}
 	return true
 }

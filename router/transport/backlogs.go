@@ -14,8 +14,8 @@ import (
 // is dropped when its backlog would exceed SoftLimit, and all backlogs together may take a quarter more. Beyond that, the
 // peers with the largest backlogs are dropped, so that there is always room for small backlogs.
 
-// backlogFree is how many bytes may be queued for a peer even when the memory budget is used up.
-const backlogFree = 32 << 10
+// guaranteedBacklog is how many bytes may be queued for a peer even when the memory budget is used up.
+const guaranteedBacklog = 32 << 10
 
 // usedUp reports whether there is no memory for another piece of an outbound buffer.
 func usedUp(memory *budget.Budget) bool {
@@ -33,7 +33,7 @@ func (p *conn) reserve(n int) {
 	}
 	p.out.buf.Grown = 0
 	if grown < 0 {
-		p.giveBacklog(-grown)
+		p.releaseOutputMemory(-grown)
 		return
 	}
 	p.watcher.backlogs.Add(int64(grown))
@@ -44,7 +44,7 @@ func (p *conn) reserve(n int) {
 }
 
 // releaseOutputMemory returns cost bytes, which were charged for the outbound buffer, to the memory budget.
-func (p *conn) giveBacklog(cost int) {
+func (p *conn) releaseOutputMemory(cost int) {
 	if cost > 0 {
 		p.watcher.backlogs.Add(int64(-cost))
 		p.cfg.Memory.Give(cost)
@@ -53,7 +53,7 @@ func (p *conn) giveBacklog(cost int) {
 
 // releasePiece frees a chunk of the outbound buffer after it was written or dropped.
 func (p *conn) releasePiece(piece *backlog.Piece) {
-	p.giveBacklog(piece.Cost())
+	p.releaseOutputMemory(piece.Cost())
 	piece.Return()
 }
 
@@ -76,7 +76,7 @@ func (p *conn) mayQueue(queued, n int64) bool {
 		}
 	}
 	// A large message is still accepted for a peer that has read nearly all earlier output.
-	if queued+n <= int64(p.cfg.SoftLimit) || queued <= backlogFree && (w.excess() <= 0 || w.memory.Used() <= limit+limit/4) {
+	if queued+n <= int64(p.cfg.SoftLimit) || queued <= guaranteedBacklog && (w.excess() <= 0 || w.memory.Used() <= limit+limit/4) {
 		return true
 	}
 	p.stats.MemoryRefused.Add(1)
@@ -125,7 +125,7 @@ func (w *watcher) shed(stop chan struct{}) {
 		switch queued := p.out.queued.Load(); {
 		case p.failure.Load() != nil: // already closing, which will free its queue
 			excess -= queued
-		case queued > backlogFree && since != 0 && since < began:
+		case queued > guaranteedBacklog && since != 0 && since < began:
 			slow = append(slow, p)
 		}
 	}

@@ -191,7 +191,7 @@ func newConn(l connParams, cfg *Config, stats *Stats, w *watcher) *conn {
 		p.request.Store(new(l.request))
 	}
 	p.out.code = CloseNormal
-	p.in.limiter, p.in.free, p.in.dialed = newRateLimiter(cfg), freeInHandshake, l.dialed
+	p.in.limiter, p.in.maxUncharged, p.in.dialed = newRateLimiter(cfg), maxUnchargedInHandshake, l.dialed
 	if p.loop != nil {
 		p.loop.conn, p.sock = p, &p.loop.stream
 	} else {
@@ -248,7 +248,7 @@ func (p *conn) fail(err error) {
 		p.sealBatch()
 	}
 	before := p.out.buf.Len()
-	p.giveBacklog(p.out.buf.DropWhole())
+	p.releaseOutputMemory(p.out.buf.DropWhole())
 	p.out.queued.Add(int64(p.out.buf.Len() - before))
 	p.out.messages = 0
 	_ = p.nc.SetReadDeadline(time.Unix(1, 0)) // wakes the reading goroutine

@@ -22,12 +22,12 @@ const (
 // deflater implements permessage-deflate on one connection (RFC 7692). Without context takeover it
 // keeps no memory between messages: compressors and decompressors come from pools.
 type deflater struct {
-	cfg           *Compression
-	keepOut       bool        // context takeover: sent messages may refer to earlier ones
-	keepIn        bool        // context takeover: received messages may refer to earlier ones
-	ownCompressor *compressor // the connection's own compressor, if output uses context takeover
-	window        []byte      // the last 32 KiB of decompressed input, if input uses context takeover
-	inflated      []byte      // the last decompressed message
+	cfg            *Compression
+	outputTakeover bool        // context takeover: sent messages may refer to earlier ones
+	inputTakeover  bool        // context takeover: received messages may refer to earlier ones
+	ownCompressor  *compressor // the connection's own compressor, if output uses context takeover
+	window         []byte      // the last 32 KiB of decompressed input, if input uses context takeover
+	inflated       []byte      // the last decompressed message
 }
 
 // negotiate answers a client's permessage-deflate offer. If it accepts the offer, it sets *accepted. It is called for each
@@ -46,7 +46,7 @@ func (c *Compression) negotiate(offer httphead.Option, accepted **deflater) http
 		ClientNoContextTakeover: want.ClientNoContextTakeover || !c.ContextTakeover,
 		ServerMaxWindowBits:     want.ServerMaxWindowBits, // an accepted offer is repeated (RFC 7692, section 7.1.2.1)
 	}
-	*accepted = &deflater{cfg: c, keepOut: !answer.ServerNoContextTakeover, keepIn: !answer.ClientNoContextTakeover}
+	*accepted = &deflater{cfg: c, outputTakeover: !answer.ServerNoContextTakeover, inputTakeover: !answer.ClientNoContextTakeover}
 	return answer.Option()
 }
 
@@ -69,8 +69,8 @@ func (c *Compression) agreed(answer []httphead.Option) (*deflater, error) {
 			return nil, errors.New("the server asks for a smaller window, which was not offered")
 		}
 		return &deflater{
-			cfg: c, keepIn: !p.ServerNoContextTakeover,
-			keepOut: c.ContextTakeover && !p.ClientNoContextTakeover,
+			cfg: c, inputTakeover: !p.ServerNoContextTakeover,
+			outputTakeover: c.ContextTakeover && !p.ClientNoContextTakeover,
 		}, nil
 	}
 	return nil, nil
@@ -111,7 +111,7 @@ func (d *deflater) compress(dst, message []byte) ([]byte, error) {
 		if c, err = newCompressor(d.cfg.Level); err != nil {
 			return dst, err
 		}
-		if d.keepOut {
+		if d.outputTakeover {
 			d.ownCompressor = c
 		}
 	}
@@ -121,7 +121,7 @@ func (d *deflater) compress(dst, message []byte) ([]byte, error) {
 		err = c.w.Flush()
 	}
 	dst, c.out = c.out, nil
-	if !d.keepOut {
+	if !d.outputTakeover {
 		compressors[d.cfg.Level].Put(c)
 	}
 	return bytes.TrimSuffix(dst, []byte(deflateTail)), err
@@ -175,7 +175,7 @@ func (d *deflater) decompress(message []byte, limit *sizeLimit, charge func(old,
 	out := d.inflated[:0]
 	for {
 		if len(out) == cap(out) {
-			size := min(max(2*cap(out), readIdle), limit.bytes+1)
+			size := min(max(2*cap(out), idleReadBufferSize), limit.bytes+1)
 			if err := charge(cap(out), size); err != nil {
 				return nil, err
 			}
@@ -201,7 +201,7 @@ func (d *deflater) decompress(message []byte, limit *sizeLimit, charge func(old,
 
 // remember appends a decompressed message to the sliding window, if later messages may refer to it.
 func (d *deflater) remember(message []byte) {
-	if !d.keepIn {
+	if !d.inputTakeover {
 		return
 	}
 	if len(message) >= deflateWindow {

@@ -39,8 +39,8 @@ func TestCompressedEcho(t *testing.T) {
 				s := &Server{Handler: echo, Config: Config{Compression: z}}
 				address := startServer(t, s)
 				c := dial(t, &Dialer{Config: Config{Compression: z}, Batched: batched}, "ws://"+address, f)
-				if d := c.(*conn).packing.deflate; d.keepIn != takeover || d.keepOut != takeover {
-					t.Errorf("takeover %v is negotiated as %v, %v", takeover, d.keepIn, d.keepOut)
+				if d := c.(*conn).packing.deflate; d.inputTakeover != takeover || d.outputTakeover != takeover {
+					t.Errorf("takeover %v is negotiated as %v, %v", takeover, d.inputTakeover, d.outputTakeover)
 				}
 				random := rand.New(rand.NewPCG(1, 2))
 				noise := make([]byte, 5000)
@@ -176,7 +176,7 @@ func FuzzDecompress(f *testing.F) {
 	f.Add([]byte("\xff\xff"), true)
 	f.Fuzz(func(t *testing.T, message []byte, keep bool) {
 		const limit = 4096
-		d := &deflater{cfg: &Compression{Level: 1}, keepIn: keep}
+		d := &deflater{cfg: &Compression{Level: 1}, inputTakeover: keep}
 		for range 2 {
 			out, err := d.decompress(message, &sizeLimit{bytes: limit}, unbounded)
 			if err != nil {

@@ -62,10 +62,10 @@ func FuzzFrames(f *testing.F) {
 		},
 		func() connParams { return webSocket(unbatched, nil) },
 		func() connParams { return webSocket(unbatched, &deflater{cfg: z}) },
-		func() connParams { return webSocket(unbatched, &deflater{cfg: z, keepIn: true}) },
+		func() connParams { return webSocket(unbatched, &deflater{cfg: z, inputTakeover: true}) },
 		func() connParams { return webSocket(batchLines, nil) },
 		func() connParams { return webSocket(batchLengths, nil) },
-		func() connParams { return webSocket(batchLengths, &deflater{cfg: z, keepIn: true}) },
+		func() connParams { return webSocket(batchLengths, &deflater{cfg: z, inputTakeover: true}) },
 		func() connParams { return connParams{kind: LongPoll, framing: &pollFraming{}} },
 	}
 	f.Add([]byte("\x00\x00\x00\x02[]\x01\x00\x00\x01x\x02\x00\x00\x00"), uint8(0))

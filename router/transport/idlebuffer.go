@@ -16,12 +16,12 @@ const (
 
 // idleBuffers pools the read buffers of idle connections, so that pings and pongs allocate nothing. A buffer that has held a
 // message is not put back, so a reference that outlives its message never shows the bytes of another client.
-var idleBuffers = sync.Pool{New: func() any { return new([readIdle]byte) }}
+var idleBuffers = sync.Pool{New: func() any { return new([idleReadBufferSize]byte) }}
 
 // borrowBuffer takes a small read buffer from the pool if the connection has none.
 func (in *inbound) borrowBuffer() {
 	if in.buf == nil {
-		in.buf, in.use = idleBuffers.Get().(*[readIdle]byte)[:], bufferUnused
+		in.buf, in.use = idleBuffers.Get().(*[idleReadBufferSize]byte)[:], bufferUnused
 	}
 }
 
@@ -36,9 +36,9 @@ func (p *conn) releaseBuffer() {
 	if in.use == bufferActive {
 		return
 	}
-	if in.use == bufferUnused && len(in.buf) == readIdle {
-		idleBuffers.Put((*[readIdle]byte)(in.buf))
+	if in.use == bufferUnused && len(in.buf) == idleReadBufferSize {
+		idleBuffers.Put((*[idleReadBufferSize]byte)(in.buf))
 	}
 	_ = p.chargeBuffer(len(in.buf), 0)
-	in.buf, in.r, in.w, in.want = nil, 0, 0, readIdle
+	in.buf, in.r, in.w, in.want = nil, 0, 0, idleReadBufferSize
 }

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	readIdle    = 512      // size of the read buffer of a quiet connection
-	readBusy    = 32 << 10 // size up to which full reads grow the buffer; messages may be larger
-	readKeep    = 16 << 20 // largest buffer that is kept after a large message, unless memory is short
-	quietPeriod = 5 * time.Second
+	idleReadBufferSize = 512      // size of the read buffer of a quiet connection
+	busyReadBufferSize = 32 << 10 // size up to which full reads grow the buffer; messages may be larger
+	maxKeptReadBuffer  = 16 << 20 // largest buffer that is kept after a large message, unless memory is short
+	quietPeriod        = 5 * time.Second
 
 	smallReads = 64 // the buffer is halved after this many reads in a row used less than a quarter of it
 )
@@ -40,7 +40,7 @@ type inbound struct {
 	limiter            *rateLimiter // nil without a message rate limit
 	frames             int          // frames handled since the last read or loop step; see framesAtOnce
 	begun              bool         // the last ReadMessage was interrupted, and the next one continues it
-	free               int          // buffers up to this size are not charged to the memory budget
+	maxUncharged       int          // buffers up to this size are not charged to the memory budget
 	bytesSinceProgress int          // bytes of a large message received since its progress was last recorded
 	dialed             bool         // true for a client, whose reading goroutine may also write; see deferWrite
 	began              int64        // watcher.now() at the start of the current wait for input, or 0
@@ -48,7 +48,7 @@ type inbound struct {
 }
 
 func (in *inbound) start(early []byte) {
-	in.want = max(readIdle, len(early))
+	in.want = max(idleReadBufferSize, len(early))
 	in.buf = make([]byte, in.want)
 	in.w = copy(in.buf, early)
 }
@@ -244,7 +244,7 @@ const framesAtOnce = 64
 
 // bytesPerCountedFrame makes a reader of large frames yield the processor sooner: this many bytes of payload count as one
 // more frame toward the limit framesAtOnce.
-const bytesOfFrame = 4 << 10
+const bytesPerCountedFrame = 4 << 10
 
 // countFrame counts a frame, or a message of a batch, before it is handled. After framesAtOnce it yields the processor. In
 // an event loop it returns ErrSuspended instead, so that other connections are served.
@@ -261,7 +261,7 @@ func (p *conn) countFrame(length int) error {
 		runtime.Gosched()
 		p.handling.Store(p.in.dialed)
 	}
-	p.in.frames += 1 + length/bytesOfFrame
+	p.in.frames += 1 + length/bytesPerCountedFrame
 	return nil
 }
 
@@ -359,20 +359,20 @@ func (in *inbound) sizeFor(total int) int {
 	default:
 		size = max(size, min(total, 2*have))
 	}
-	in.want = max(in.want, min(size, readKeep))
+	in.want = max(in.want, min(size, maxKeptReadBuffer))
 	return size
 }
 
 // resize moves the unparsed input into a new read buffer of the given size, and adjusts the memory budget.
 func (p *conn) resize(size int) error {
 	in := &p.in
-	if size > in.free || len(in.buf) > in.free {
+	if size > in.maxUncharged || len(in.buf) > in.maxUncharged {
 		if err := p.chargeBuffer(len(in.buf), size); err != nil {
 			return err
 		}
 	}
 	in.move(size)
-	p.largeBuffer.Store(size > freeInHandshake)
+	p.largeBuffer.Store(size > maxUnchargedInHandshake)
 	return nil
 }
 
@@ -394,14 +394,14 @@ func (in *inbound) compact(total int) {
 func (in *inbound) adapt(waited time.Duration) {
 	switch {
 	case waited >= quietPeriod:
-		in.want, in.small = readIdle, 0
+		in.want, in.small = idleReadBufferSize, 0
 	case in.w == len(in.buf):
-		in.want, in.small = max(in.want, min(2*in.want, readBusy)), 0
+		in.want, in.small = max(in.want, min(2*in.want, busyReadBufferSize)), 0
 	case in.w-in.r >= in.want/4:
 		in.small = 0
 	default:
 		if in.small++; in.small == smallReads {
-			in.want, in.small = max(in.want/2, readIdle), 0
+			in.want, in.small = max(in.want/2, idleReadBufferSize), 0
 		}
 	}
 }

@@ -16,9 +16,9 @@ import (
 
 const (
 	// maxUnchargedInHandshake is the largest read buffer that is exempt from the memory budget before the session is open.
-	freeInHandshake = 4 << 10
+	maxUnchargedInHandshake = 4 << 10
 	// maxUnchargedInSession is the largest read buffer that is exempt from the memory budget in an open session.
-	freeInSession = readBusy
+	maxUnchargedInSession = busyReadBufferSize
 )
 
 // setMemory sets the router's memory budget, which may be nil, and creates its child budget for received messages.
@@ -42,7 +42,7 @@ func (w *watcher) memoryAwaited() bool { return w.inputs.Waiting() || w.memory.W
 
 // cost returns how many bytes a read buffer of the given size is charged to the memory budget.
 func (in *inbound) cost(size int) int {
-	if size <= in.free {
+	if size <= in.maxUncharged {
 		return 0
 	}
 	return size
@@ -125,17 +125,17 @@ func (p *conn) progress(n int) {
 func (p *conn) releaseMessage() {
 	in := &p.in
 	p.watcher.unfavor(p)
-	if in.want > readBusy && p.watcher.memoryAwaited() {
-		in.want = readBusy
+	if in.want > busyReadBufferSize && p.watcher.memoryAwaited() {
+		in.want = busyReadBufferSize
 	}
-	if cap(in.parts) > readBusy {
+	if cap(in.parts) > busyReadBufferSize {
 		_ = p.chargeBuffer(cap(in.parts), 0)
 		in.parts = nil
 	}
 	if p.packing == nil || p.packing.deflate == nil {
 		return
 	}
-	if d := p.packing.deflate; cap(d.inflated) > readBusy {
+	if d := p.packing.deflate; cap(d.inflated) > busyReadBufferSize {
 		_ = p.chargeBuffer(cap(d.inflated), 0)
 		d.inflated = nil
 	}
@@ -150,12 +150,12 @@ func (p *conn) dropInput() {
 			p.packing.deflate.inflated = nil
 		}
 	}
-	p.giveInput()
+	p.releaseInputMemory()
 }
 
-// giveInput releases the connection's reservation for received messages in the memory budget. It does not access the
+// releaseInputMemory releases the connection's reservation for received messages in the memory budget. It does not access the
 // buffers, so any goroutine may call it when the connection ends.
-func (p *conn) giveInput() {
+func (p *conn) releaseInputMemory() {
 	p.progressAt.Store(0)
 	p.watcher.inputs.Give(int(p.inputMemory.Swap(0)))
 	p.watcher.unfavor(p)
@@ -165,12 +165,12 @@ func (p *conn) giveInput() {
 func (p *conn) Joined() {
 	p.request.Store(nil)
 	p.in.use = bufferStale
-	p.setInputLimits(&p.cfg.sessionLimit, freeInSession)
+	p.setInputLimits(&p.cfg.sessionLimit, maxUnchargedInSession)
 }
 
 // Left implements Conn.
 func (p *conn) Left() {
-	p.setInputLimits(&p.cfg.handshakeLimit, freeInHandshake)
+	p.setInputLimits(&p.cfg.handshakeLimit, maxUnchargedInHandshake)
 	p.SetRatePolicy(nil)
 }
 
@@ -179,7 +179,7 @@ func (p *conn) Left() {
 func (p *conn) setInputLimits(most *sizeLimit, free int) {
 	p.readLimit.Store(most)
 	in := &p.in
-	in.free = free
+	in.maxUncharged = free
 	held := in.cost(len(in.buf)) + in.cost(cap(in.parts))
 	if p.packing != nil && p.packing.deflate != nil {
 		held += in.cost(cap(p.packing.deflate.inflated))
@@ -275,6 +275,6 @@ func (p *conn) reclaimed() {
 	if !p.closing.Load() {
 		_ = p.nc.SetReadDeadline(time.Time{})
 	}
-	p.in.want, p.in.small, p.in.use = readIdle, 0, bufferStale
+	p.in.want, p.in.small, p.in.use = idleReadBufferSize, 0, bufferStale
 	p.largeBuffer.Store(false)
 }

@@ -152,7 +152,7 @@ func TestPeersThatReadNothingShareTheMemory(t *testing.T) {
 	message := bytes.Repeat([]byte("x"), size)
 	for range rounds {
 		// Who has taken what came before gets a large message, as soon as the largest backlogs are gone.
-		eventually(t, func() bool { return reads.(*conn).out.queued.Load() <= backlogFree && memory.Used() <= limit })
+		eventually(t, func() bool { return reads.(*conn).out.queued.Load() <= guaranteedBacklog && memory.Used() <= limit })
 		if err := reads.SendEncoded(message); err != nil {
 			t.Fatalf("the peer that reads: %v", err)
 		}

@@ -214,7 +214,7 @@ func (in *inbound) mayPong(size int) bool {
 // Full implements Conn.
 func (p *conn) Full() bool {
 	queued := p.out.queued.Load()
-	return queued > int64(p.cfg.SoftLimit) || queued > backlogFree && usedUp(p.cfg.Memory)
+	return queued > int64(p.cfg.SoftLimit) || queued > guaranteedBacklog && usedUp(p.cfg.Memory)
 }
 
 // FarBehind reports whether so much output is queued that even senders that are throttled only as a last resort must slow
@@ -336,7 +336,7 @@ func (p *conn) Abort() {
 	p.out.mu.Lock()
 	p.startClosing()
 	p.out.queued.Add(int64(-p.out.buf.Len()))
-	p.giveBacklog(p.out.buf.Drop())
+	p.releaseOutputMemory(p.out.buf.Drop())
 	p.out.messages = 0
 	_ = rawConn(p.nc).Close()
 	p.wakeAndUnlock(nil, 0)

@@ -137,11 +137,11 @@ func (p *conn) sealBatch() {
 // that returning one allocates nothing.
 var scratch = sync.Pool{New: func() any { return new([]byte) }}
 
-// scratchKeep is the largest buffer that is recycled.
-const scratchKeep = 256 << 10
+// maxRecycledScratch is the largest buffer that is recycled.
+const maxRecycledScratch = 256 << 10
 
 func returnScratch(box *[]byte, b []byte) {
-	if *box = b; cap(b) > scratchKeep {
+	if *box = b; cap(b) > maxRecycledScratch {
 		*box = nil
 	}
 	scratch.Put(box)
@@ -160,7 +160,7 @@ func (p *conn) sendDeflated(via *backlog.Via, m *wamp.Message, encoded []byte) e
 	} else {
 		b = append(b, encoded...)
 	}
-	if len(b) >= soloSize && via.InLoop() { // compressing this much would block the event loop for a millisecond
+	if len(b) >= minLargeMessage && via.InLoop() { // compressing this much would block the event loop for a millisecond
 		via.BeforeWait()
 	}
 	k.mu.Lock()

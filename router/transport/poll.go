@@ -26,16 +26,16 @@ type poll struct {
 	sending sync.Mutex // held by the request that sends
 
 	mu       sync.Mutex
-	current  *polling      // the latest receive request, while it waits
-	reading  sync.Mutex    // held by the request that receives; guards unsent
-	unsent   []byte        // frames read from httpEnd but not yet sent in a response; the last may be incomplete
-	reserved int           // bytes charged to the memory budget for unsent; guarded by reading
-	ended    bool          // true once the session has ended, so the idle timer stays stopped
-	fetched  chan struct{} // signals that unsent is empty; has capacity 1
+	current  *receiveRequest // the latest receive request, while it waits
+	reading  sync.Mutex      // held by the request that receives; guards unsent
+	unsent   []byte          // frames read from httpEnd but not yet sent in a response; the last may be incomplete
+	reserved int             // bytes charged to the memory budget for unsent; guarded by reading
+	ended    bool            // true once the session has ended, so the idle timer stays stopped
+	fetched  chan struct{}   // signals that unsent is empty; has capacity 1
 }
 
-// polling is a long-poll request that waits for messages. done is closed when a newer request replaces it.
-type polling struct{ done chan struct{} }
+// receiveRequest is a long-poll request that waits for messages. done is closed when a newer request replaces it.
+type receiveRequest struct{ done chan struct{} }
 
 // pollEnd is the session's end of a long-poll pipe. It reports the local address of the HTTP connection.
 type pollEnd struct {
@@ -96,7 +96,7 @@ func (p *poll) send(messages [][]byte) error {
 	defer p.sending.Unlock()
 	for _, m := range messages {
 		head := binary.BigEndian.AppendUint32(nil, uint32(len(m)))
-		if len(m) <= readBusy { // copy a small message behind its header, to save a write
+		if len(m) <= busyReadBufferSize { // copy a small message behind its header, to save a write
 			head, m = append(head, m...), nil
 		}
 		_, err := p.httpEnd.Write(head)
@@ -122,7 +122,7 @@ func (p *poll) refuse(size int) {
 // batch. It returns os.ErrDeadlineExceeded when none arrives within wait or before ctx ends, or
 // when a later request replaces this one.
 func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]byte) error) error {
-	me := &polling{done: make(chan struct{})}
+	me := &receiveRequest{done: make(chan struct{})}
 	p.mu.Lock()
 	if p.current != nil {
 		close(p.current.done)
@@ -160,7 +160,7 @@ func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]by
 	defer stop()
 	whole := p.completeBytes()
 	for whole == 0 {
-		if cap(p.unsent)-len(p.unsent) < readIdle {
+		if cap(p.unsent)-len(p.unsent) < idleReadBufferSize {
 			p.grow(max(4<<10, 2*cap(p.unsent)))
 		}
 		n, err := p.httpEnd.Read(p.unsent[len(p.unsent):cap(p.unsent)])
@@ -217,7 +217,7 @@ func (p *poll) grow(size int) {
 	grown := make([]byte, len(p.unsent), size)
 	copy(grown, p.unsent)
 	p.unsent = grown
-	if size > readBusy {
+	if size > busyReadBufferSize {
 		p.conn.cfg.Memory.Force(size - p.reserved)
 		p.reserved = size
 	}

@@ -64,8 +64,8 @@ type progress struct {
 	// calleeReadBy is the stricter read deadline for a callee: when the slowest tolerated peer would have read calleeUnread
 	// bytes, plus the bytes accepted since its last input. readSince is conn.readSince at the last check; a change reveals
 	// new input.
-	calleeBy  int64
-	readSince int64
+	calleeReadBy int64
+	readSince    int64
 
 	// pingedAt is when the last ping that measures the peer's reading (markedPing) was queued, or else when the estimate
 	// began.
@@ -76,7 +76,7 @@ type progress struct {
 	ahead int64
 	// pingReadBy is when the slowest tolerated peer would reach the unanswered ping that measures its reading. Without such
 	// a ping it equals readBy.
-	pingBy int64
+	pingReadBy int64
 }
 
 // countWritten records that the socket has accepted n bytes.
@@ -127,7 +127,7 @@ func (p *conn) trackProgress(now int64) {
 
 func (g *progress) noteInput(cfg *Config, now, readSince int64) {
 	if readSince == 0 || readSince != g.readSince {
-		g.calleeBy = now + cfg.timeToRead(calleeUnread)
+		g.calleeReadBy = now + cfg.timeToRead(calleeUnread)
 	}
 	g.readSince = readSince
 }
@@ -138,9 +138,9 @@ func (g *progress) accept(cfg *Config, now, bytes int64) {
 	}
 	g.acceptedAt = now
 	g.readBy = cfg.readDeadline(g.readBy, now, bytes)
-	g.calleeBy = cfg.readDeadline(g.calleeBy, now, bytes)
+	g.calleeReadBy = cfg.readDeadline(g.calleeReadBy, now, bytes)
 	if !g.pingOpen || g.ahead > 0 {
-		g.pingBy = g.readBy
+		g.pingReadBy = g.readBy
 	}
 	g.ahead -= bytes
 }
@@ -150,7 +150,7 @@ func (g *progress) accept(cfg *Config, now, bytes int64) {
 func (g *progress) confirm(cfg *Config, now int64) {
 	behind := max(0, -g.ahead) + writeChunk // ahead may have included the accepted part of a blocked write
 	g.readBy = min(g.readBy, now+cfg.timeToRead(behind))
-	g.pingBy = g.readBy
+	g.pingReadBy = g.readBy
 	g.pingOpen = false
 }
 
@@ -169,12 +169,12 @@ func (p *conn) stalled(now int64) bool {
 // pingsMayBeUnread reports whether the pings to a silent peer may still wait behind other output.
 func (p *conn) pingsMayBeUnread(now int64) bool {
 	g := p.readEvidence.progress
-	return g != nil && now <= p.limitForCallee(g.pingBy)+int64(p.cfg.WriteTimeout)
+	return g != nil && now <= p.limitForCallee(g.pingReadBy)+int64(p.cfg.WriteTimeout)
 }
 
 func (p *conn) limitForCallee(deadline int64) int64 {
 	if p.readEvidence.invoked.Load() {
-		return min(deadline, p.readEvidence.progress.calleeBy)
+		return min(deadline, p.readEvidence.progress.calleeReadBy)
 	}
 	return deadline
 }

@@ -27,11 +27,11 @@ func (b *requestBody) release() { b.memory.Give(b.reserved) }
 func (b *requestBody) read(ctx context.Context, body io.Reader, limit int) error {
 	for {
 		if len(b.bytes) == cap(b.bytes) {
-			size := min(max(2*cap(b.bytes), readIdle), limit+1)
+			size := min(max(2*cap(b.bytes), idleReadBufferSize), limit+1)
 			if size == cap(b.bytes) {
 				return nil
 			}
-			if size > readBusy {
+			if size > busyReadBufferSize {
 				if err := b.memory.Acquire(ctx, size-b.reserved); err != nil {
 					return errors.Join(ErrNoMemory, err)
 				}

@@ -218,7 +218,7 @@ func (s *Server) run(p *conn) {
 
 // finish ends a connection whose handler has returned.
 func (s *Server) finish(p *conn) {
-	p.giveInput()
+	p.releaseInputMemory()
 	p.Close()
 	<-p.done
 	s.uncount(p.from)

@@ -132,7 +132,7 @@ func TestBufferGrowsWithWhatArrives(t *testing.T) {
 		if size := in.sizeFor(total); size != len(in.buf) {
 			in.move(size)
 		}
-		if len(in.buf) > max(readIdle, 2*in.w) || in.w == len(in.buf) {
+		if len(in.buf) > max(idleReadBufferSize, 2*in.w) || in.w == len(in.buf) {
 			t.Fatalf("a buffer of %d for %d bytes", len(in.buf), in.w)
 		}
 		in.w += min(1000, len(in.buf)-in.w)
@@ -143,7 +143,7 @@ func TestBufferGrowsWithWhatArrives(t *testing.T) {
 	}
 	in.r = in.w
 	in.adapt(quietPeriod)
-	if size := in.sizeFor(0); size != readIdle {
+	if size := in.sizeFor(0); size != idleReadBufferSize {
 		t.Errorf("a quiet connection holds %d bytes", size)
 	}
 }

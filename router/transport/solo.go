@@ -10,9 +10,9 @@ import (
 // reads of one message each, or after largeStreak consecutive large messages. Each periodic check of the watcher restarts
 // the count.
 const (
-	singleStreak = 64
-	largeStreak  = 4
-	soloSize     = 32 << 10 // the smallest size of a large message in bytes
+	singleStreak    = 64
+	largeStreak     = 4
+	minLargeMessage = 32 << 10 // the smallest size of a large message in bytes
 )
 
 // soloReader holds the buffer and the result of a read while a connection waits in Go's poller instead of the event loop. It
@@ -30,7 +30,7 @@ func (l *loopReader) chooseReader(messages int) {
 	if messages == 0 {
 		return
 	}
-	large := l.in.frame.length >= soloSize
+	large := l.in.frame.length >= minLargeMessage
 	if large != l.large || !large && messages > 1 {
 		l.large = large
 		l.endSolo()

@@ -81,7 +81,7 @@ func TestStepIsBounded(t *testing.T) {
 func TestConnectionLeavesTheLoopAndReturns(t *testing.T) {
 	needLoop(t)
 	cert, pool := certificate(t)
-	for _, size := range []int{1, soloSize} {
+	for _, size := range []int{1, minLargeMessage} {
 		solo := make(chan bool, 10)
 		s := &Server{TLS: tlsOf(cert)}
 		s.Handler = func(c Conn) {

@@ -153,7 +153,7 @@ func (p *conn) end(err error) {
 	}
 	p.out.mu.Lock()
 	p.startClosing()
-	p.giveBacklog(p.out.buf.Drop())
+	p.releaseOutputMemory(p.out.buf.Drop())
 	p.out.mu.Unlock()
 	nc := p.nc
 	if p.loop != nil {

@@ -31,11 +31,11 @@ type ClosedGates struct {
 	Pods     *Reconciler
 	Interval time.Duration
 
-	reported map[types.UID]report
+	reported map[types.UID]gateEvent
 }
 
-// report is the note and time of the last ReadinessGateClosed event for a pod.
-type report struct {
+// gateEvent is the note and time of the last ReadinessGateClosed event for a pod.
+type gateEvent struct {
 	note string
 	at   time.Time
 }
@@ -62,7 +62,7 @@ func (g *ClosedGates) scan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	reported := map[types.UID]report{}
+	reported := map[types.UID]gateEvent{}
 	for namespace, unregistered := range notes {
 		pods, err := g.runningPods(ctx, namespace)
 		if err != nil && ctx.Err() == nil {
@@ -107,8 +107,8 @@ func (g *ClosedGates) staysClosed(object *corev1.Pod) bool {
 
 // report records a ReadinessGateClosed event for a pod, unless a recent event has the same note. The note is the message of
 // the readiness gate's condition, or the text unregistered if there is no message. report returns the pod's latest event.
-func (g *ClosedGates) report(object *corev1.Pod, unregistered string) report {
-	next := report{note: gateOf(object).Message, at: g.Pods.Now()}
+func (g *ClosedGates) report(object *corev1.Pod, unregistered string) gateEvent {
+	next := gateEvent{note: gateOf(object).Message, at: g.Pods.Now()}
 	if next.note == "" {
 		next.note = unregistered
 	}

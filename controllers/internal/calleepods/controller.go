@@ -59,7 +59,7 @@ type namespaceState struct {
 	lookups map[session]*lookup
 	// requests limits the rate of all pod lookups in the namespace. retries is a further limit for the lookups that are
 	// retried.
-	requests, repeats *rate.Limiter
+	requests, retries *rate.Limiter
 	// releases caches the workload and creation time of each ReplicaSet or ControllerRevision that has a callee pod.
 	releases map[revision]release
 	// labeled holds the pods with LabelActive, by UID. It is nil until these pods have been listed.

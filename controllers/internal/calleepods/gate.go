@@ -66,7 +66,7 @@ func (r *Reconciler) openGates(ctx context.Context, namespace string, state *nam
 			p.grewAt = now
 		}
 		message, wait := gateObstacle(p, pods, declared, now)
-		p.opening = wait > 0
+		p.gateAboutToOpen = wait > 0
 		retry = sooner(retry, wait)
 		errs = append(errs, r.setGate(ctx, p.pod, message))
 	}

@@ -258,8 +258,8 @@ type gatedPod struct {
 	declarations  map[snapshot.ObjectKey]bool
 	procedures    int
 	missingListed missingProcedures
-	// opening is true if the pod's readiness gate waits only for a delay to expire.
-	opening bool
+	// gateAboutToOpen is true if the pod's readiness gate waits only for a delay to expire.
+	gateAboutToOpen bool
 	// release identifies the pod's workload and the age of its revision. readReleases sets it.
 	release release
 }

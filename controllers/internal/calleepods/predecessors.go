@@ -36,7 +36,7 @@ func (s *service) missingIn(p *gatedPod) (found missingProcedures, laterOnly boo
 		// Also compare p with a pod of another revision whose readiness gate is about to open, and only waits for a delay to
 		// expire. That pod may be the last one of the old release, and have just been recreated. If it were skipped, p could
 		// become ready although it lacks procedures of the old release.
-		return other == nil || other.gate == corev1.ConditionTrue || other.opening && !p.sharesRevision(other) && other != p
+		return other == nil || other.gate == corev1.ConditionTrue || other.gateAboutToOpen && !p.sharesRevision(other) && other != p
 	})
 	siblings := filter(ready, func(i instance) bool { return i.callee.gatedPod != nil && p.sharesRevision(i.callee.gatedPod) })
 	// Siblings are pods of the same revision. A procedure that only some of them have is not required, so it is enough to

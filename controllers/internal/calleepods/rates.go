@@ -36,12 +36,12 @@ func (r *Reconciler) limitersFor(state *namespaceState, l *lookup) limiters {
 	}
 	if state.requests == nil {
 		state.requests = newLimiter(namespaceRate)
-		state.repeats = newLimiter(repeatRate)
+		state.retries = newLimiter(repeatRate)
 	}
 	if l.delay == 0 {
 		return limiters{r.requests, state.requests}
 	}
-	return limiters{r.requests, state.requests, state.repeats}
+	return limiters{r.requests, state.requests, state.retries}
 }
 
 func (all limiters) allow(now time.Time) bool {

@@ -27,7 +27,7 @@ func serviceOf(entries []string) (s service, pods []*gatedPod) {
 		if has("ready") {
 			role.gate = corev1.ConditionTrue
 		}
-		role.opening = has("opening")
+		role.gateAboutToOpen = has("opening")
 		state := &v1alpha1.RouterInstanceState{ProcedureSet: words[2]}
 		state.Drained = has("drained")
 		if has("stable") {

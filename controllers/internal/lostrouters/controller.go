@@ -118,7 +118,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 
 // updatePods removes lost routers from the Service and adds returned routers, according to the probe's answers. It reads the
 // pods again, because they may have changed during the probe.
-func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, answers map[types.UID]answer) error {
+func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, answers map[types.UID]probeResult) error {
 	pods, err := r.runningPods(ctx, name)
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, 
 		}
 		log.Info("put a router back into the Service", "pod", pod.Name, "node", pod.Spec.NodeName)
 	}
-	for _, pod := range changes.settled {
+	for _, pod := range changes.unmark {
 		err := removeMarkedCondition(ctx, r.Client, pod)
 		if err != nil {
 			return err

@@ -145,11 +145,11 @@ func (s *site) tick() {
 		if s.isDead(node) {
 			continue
 		}
-		answers := map[types.UID]answer{}
+		answers := map[types.UID]probeResult{}
 		for _, pod := range s.pods {
 			answers[pod.UID] = silent
 			if s.connects(node, pod.Spec.NodeName) {
-				answers[pod.UID] = answer{state: s.state(pod.Spec.NodeName)}
+				answers[pod.UID] = probeResult{state: s.state(pod.Spec.NodeName)}
 			}
 		}
 		operator := &Reconciler{Client: &s.podStore}
@@ -205,7 +205,7 @@ func (s *site) heal() {
 	}
 	s.tick()
 	for _, pod := range s.pods {
-		if !inService(pod) || isDisputed(pod) {
+		if !inService(pod) || isReadyDespiteMark(pod) {
 			s.t.Fatalf("%v: %s has the conditions %+v", s, pod.Name, pod.Status.Conditions)
 		}
 	}

@@ -19,14 +19,14 @@ type plan struct {
 	returned []*corev1.Pod
 	// unmark are the pods from which to remove the condition that records their earlier unreachability, because all routers
 	// in the Service are reachable again.
-	settled []*corev1.Pod
+	unmark []*corev1.Pod
 }
 
 // needsProbe reports whether the routers' state streams suggest that a router is lost or has returned. Only a probe can
 // confirm that, because the stream of a dead router stays open for some seconds with its last state.
 func needsProbe(pods []*corev1.Pod, view routerstate.View) bool {
 	for _, pod := range pods {
-		if (Marked(pod) || isDisputed(pod)) && view.Replicas[pod.Name].Connected {
+		if (Marked(pod) || isReadyDespiteMark(pod)) && view.Replicas[pod.Name].Connected {
 			return true
 		}
 		if !inService(pod) {
@@ -44,7 +44,7 @@ func needsProbe(pods []*corev1.Pod, view routerstate.View) bool {
 
 // decide returns which pods to remove from or add to the Service, given the answers to a probe. A pod that was not probed is
 // left alone. ownNode is this operator's node, or "" if unknown.
-func decide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) plan {
+func decide(pods []*corev1.Pod, answers map[types.UID]probeResult, ownNode string) plan {
 	var result plan
 	listed := map[string]bool{}
 	for _, pod := range pods {
@@ -60,7 +60,7 @@ func decide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) pl
 	}
 	serviceIsEmpty := !slices.ContainsFunc(pods, inService)
 	reachesService := !slices.ContainsFunc(pods, func(pod *corev1.Pod) bool { return inService(pod) && answers[pod.UID].state == nil })
-	mayMark := !slices.ContainsFunc(pods, isDisputed) || isOnLargerSide(pods, answers, ownNode)
+	mayMark := !slices.ContainsFunc(pods, isReadyDespiteMark) || isOnLargerSide(pods, answers, ownNode)
 	for _, pod := range pods {
 		got := answers[pod.UID]
 		switch {
@@ -70,8 +70,8 @@ func decide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) pl
 			// Unless the Service is empty, a router in it must list this router as a member. Reaching it is not enough,
 			// because it may be cut off together with this operator.
 			result.returned = append(result.returned, pod)
-		case isDisputed(pod) && reachesService:
-			result.settled = append(result.settled, pod)
+		case isReadyDespiteMark(pod) && reachesService:
+			result.unmark = append(result.unmark, pod)
 		}
 	}
 	return result
@@ -79,7 +79,7 @@ func decide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) pl
 
 // isOnLargerSide reports whether the reachable nodes outnumber the nodes on which no router answers. A node is reachable if
 // it runs this operator or a router that answers.
-func isOnLargerSide(pods []*corev1.Pod, answers map[types.UID]answer, ownNode string) bool {
+func isOnLargerSide(pods []*corev1.Pod, answers map[types.UID]probeResult, ownNode string) bool {
 	reached := sets.New[string]()
 	silent := sets.New[string]()
 	if ownNode != "" {

@@ -21,8 +21,8 @@ var (
 	nodeNotReady = corev1.PodCondition{Status: corev1.ConditionFalse}
 	probeFails   = corev1.PodCondition{Status: corev1.ConditionFalse, Reason: "ContainersNotReady"}
 
-	silent  = answer{silent: true}
-	refused = answer{}
+	silent  = probeResult{silent: true}
+	refused = probeResult{}
 )
 
 func newPod(name string, condition corev1.PodCondition) *corev1.Pod {
@@ -38,8 +38,8 @@ func newPod(name string, condition corev1.PodCondition) *corev1.Pod {
 }
 
 // lists is the answer of a ready router with these members.
-func lists(members string) answer {
-	return answer{state: &v1alpha1.RouterReplicaState{Ready: true, Members: strings.Fields(members)}}
+func lists(members string) probeResult {
+	return probeResult{state: &v1alpha1.RouterReplicaState{Ready: true, Members: strings.Fields(members)}}
 }
 
 func names(pods []*corev1.Pod) string {
@@ -51,30 +51,30 @@ func names(pods []*corev1.Pod) string {
 }
 
 func TestDecide(t *testing.T) {
-	minority := answer{state: &v1alpha1.RouterReplicaState{Minority: true, Members: []string{"a"}}}
+	minority := probeResult{state: &v1alpha1.RouterReplicaState{Minority: true, Members: []string{"a"}}}
 	all := [3]corev1.PodCondition{ready, ready, ready}
 	for _, c := range []struct {
 		name           string
 		pods           [3]corev1.PodCondition
-		answers        [3]answer
+		answers        [3]probeResult
 		lost, returned string
 	}{
-		{"one router is lost", all, [3]answer{lists("a b"), lists("a b"), silent}, "c", ""},
-		{"two routers are lost", all, [3]answer{lists("a"), silent, silent}, "b c", ""},
-		{"the operator reaches no router", all, [3]answer{silent, silent, silent}, "", ""},
-		{"only the operator misses a router", all, [3]answer{lists("a b c"), lists("a b c"), silent}, "", ""},
-		{"one router still reaches it", all, [3]answer{lists("a b"), lists("a b c"), silent}, "", ""},
-		{"only the routers miss a router", all, [3]answer{lists("a b"), lists("a b"), lists("c")}, "", ""},
-		{"a stopped container is left to its kubelet", all, [3]answer{lists("a b"), lists("a b"), refused}, "", ""},
-		{"a router without a majority is no witness", all, [3]answer{minority, silent, silent}, "", ""},
-		{"the last routers in the Service stay", [3]corev1.PodCondition{marked, ready, ready}, [3]answer{lists("a"), silent, silent}, "", ""},
-		{"a router returns", [3]corev1.PodCondition{ready, ready, marked}, [3]answer{lists("a b c"), lists("a b c"), lists("a b c")}, "", "c"},
-		{"a router answers but has not joined", [3]corev1.PodCondition{ready, ready, marked}, [3]answer{lists("a b"), lists("a b"), lists("c")}, "", ""},
-		{"a router returns to an empty Service", [3]corev1.PodCondition{marked, nodeNotReady, probeFails}, [3]answer{lists("a"), silent, silent}, "", "a"},
-		{"the marks of others stay", [3]corev1.PodCondition{ready, nodeNotReady, probeFails}, [3]answer{lists("a b c"), lists("a b c"), lists("a b c")}, "", ""},
+		{"one router is lost", all, [3]probeResult{lists("a b"), lists("a b"), silent}, "c", ""},
+		{"two routers are lost", all, [3]probeResult{lists("a"), silent, silent}, "b c", ""},
+		{"the operator reaches no router", all, [3]probeResult{silent, silent, silent}, "", ""},
+		{"only the operator misses a router", all, [3]probeResult{lists("a b c"), lists("a b c"), silent}, "", ""},
+		{"one router still reaches it", all, [3]probeResult{lists("a b"), lists("a b c"), silent}, "", ""},
+		{"only the routers miss a router", all, [3]probeResult{lists("a b"), lists("a b"), lists("c")}, "", ""},
+		{"a stopped container is left to its kubelet", all, [3]probeResult{lists("a b"), lists("a b"), refused}, "", ""},
+		{"a router without a majority is no witness", all, [3]probeResult{minority, silent, silent}, "", ""},
+		{"the last routers in the Service stay", [3]corev1.PodCondition{marked, ready, ready}, [3]probeResult{lists("a"), silent, silent}, "", ""},
+		{"a router returns", [3]corev1.PodCondition{ready, ready, marked}, [3]probeResult{lists("a b c"), lists("a b c"), lists("a b c")}, "", "c"},
+		{"a router answers but has not joined", [3]corev1.PodCondition{ready, ready, marked}, [3]probeResult{lists("a b"), lists("a b"), lists("c")}, "", ""},
+		{"a router returns to an empty Service", [3]corev1.PodCondition{marked, nodeNotReady, probeFails}, [3]probeResult{lists("a"), silent, silent}, "", "a"},
+		{"the marks of others stay", [3]corev1.PodCondition{ready, nodeNotReady, probeFails}, [3]probeResult{lists("a b c"), lists("a b c"), lists("a b c")}, "", ""},
 	} {
 		var pods []*corev1.Pod
-		answers := map[types.UID]answer{}
+		answers := map[types.UID]probeResult{}
 		for i, name := range []string{"a", "b", "c"} {
 			pods = append(pods, newPod(name, c.pods[i]))
 			answers[types.UID(name)] = c.answers[i]
@@ -92,7 +92,7 @@ func TestDecide(t *testing.T) {
 func TestClosedReadinessGateKeepsARouterOut(t *testing.T) {
 	gated := newPod("b", marked)
 	gated.Spec.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: "example.com/load-balancer"}}
-	got := decide([]*corev1.Pod{newPod("a", ready), gated}, map[types.UID]answer{"a": lists("a b"), "b": lists("a b")}, "")
+	got := decide([]*corev1.Pod{newPod("a", ready), gated}, map[types.UID]probeResult{"a": lists("a b"), "b": lists("a b")}, "")
 	if len(got.returned) > 0 {
 		t.Error("a pod with a closed readiness gate is put back")
 	}

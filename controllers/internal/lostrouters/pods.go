@@ -56,9 +56,9 @@ func TimeUntilConfirmed(pod *corev1.Pod, now time.Time) time.Duration {
 	return max(0, kubeletRevertTime-now.Sub(condition(pod, corev1.PodReady).LastTransitionTime.Time))
 }
 
-// isDisputed reports whether a pod is Ready again after an operator marked it as lost, and no operator has reached all
+// isReadyDespiteMark reports whether a pod is Ready again after an operator marked it as lost, and no operator has reached all
 // routers in the Service since. The operator that marked it may then be cut off itself.
-func isDisputed(pod *corev1.Pod) bool { return inService(pod) && isTrue(pod, conditionMarked) }
+func isReadyDespiteMark(pod *corev1.Pod) bool { return inService(pod) && isTrue(pod, conditionMarked) }
 
 func inService(pod *corev1.Pod) bool { return isTrue(pod, corev1.PodReady) }
 

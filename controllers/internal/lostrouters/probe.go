@@ -23,8 +23,8 @@ import (
 // nothing from it for linkTimeout, so the two times add up.
 const probeTimeout = 300 * time.Millisecond
 
-// answer is the result of probing one router.
-type answer struct {
+// probeResult is the result of probing one router.
+type probeResult struct {
 	// silent is true if the probe got no response at all. It is false for a refused connection: the node is then alive, its
 	// kubelet reports the stopped container, and clients fail at once instead of hanging.
 	silent bool
@@ -32,7 +32,7 @@ type answer struct {
 	state *v1alpha1.RouterReplicaState
 }
 
-func (a answer) ready() bool { return a.state != nil && a.state.Ready }
+func (a probeResult) ready() bool { return a.state != nil && a.state.Ready }
 
 // prober reads the state of the routers of one WampCluster.
 type prober struct {
@@ -44,30 +44,30 @@ type prober struct {
 // probe probes all routers, and returns their answers by pod UID. If only some routers answer, they are probed again,
 // because their member lists have aged by probeTimeout during the wait. If they are not a majority, the silent routers are
 // probed again too.
-func (p prober) probe(ctx context.Context, pods []*corev1.Pod) map[types.UID]answer {
-	answers := p.round(ctx, pods)
+func (p prober) probe(ctx context.Context, pods []*corev1.Pod) map[types.UID]probeResult {
+	answers := p.probeOnce(ctx, pods)
 	reached := slices.DeleteFunc(slices.Clone(pods), func(pod *corev1.Pod) bool { return answers[pod.UID].silent })
 	switch {
 	case len(reached) == len(pods) || len(reached) == 0:
 	case 2*len(reached) > len(pods):
-		maps.Copy(answers, p.round(ctx, reached))
+		maps.Copy(answers, p.probeOnce(ctx, reached))
 	default:
-		answers = p.round(ctx, pods)
+		answers = p.probeOnce(ctx, pods)
 	}
 	return answers
 }
 
-// round probes the routers concurrently.
-func (p prober) round(ctx context.Context, pods []*corev1.Pod) map[types.UID]answer {
+// probeOnce probes the routers concurrently.
+func (p prober) probeOnce(ctx context.Context, pods []*corev1.Pod) map[types.UID]probeResult {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	results := make([]answer, len(pods))
+	results := make([]probeResult, len(pods))
 	var probes sync.WaitGroup
 	for i, pod := range pods {
 		probes.Go(func() { results[i] = p.read(ctx, pod) })
 	}
 	probes.Wait()
-	answers := make(map[types.UID]answer, len(pods))
+	answers := make(map[types.UID]probeResult, len(pods))
 	for i, pod := range pods {
 		answers[pod.UID] = results[i]
 	}
@@ -75,22 +75,22 @@ func (p prober) round(ctx context.Context, pods []*corev1.Pod) map[types.UID]ans
 }
 
 // read returns the first line of a router's state stream.
-func (p prober) read(ctx context.Context, pod *corev1.Pod) answer {
+func (p prober) read(ctx context.Context, pod *corev1.Pod) probeResult {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, p.url(target(pod)), nil)
 	if err != nil {
-		return answer{}
+		return probeResult{}
 	}
 	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(p.token))
 	response, err := p.client.Do(request)
 	if err != nil {
-		return answer{silent: !errors.Is(err, syscall.ECONNREFUSED)}
+		return probeResult{silent: !errors.Is(err, syscall.ECONNREFUSED)}
 	}
 	defer response.Body.Close()
 	var line v1alpha1.RouterState
 	if response.StatusCode != http.StatusOK || json.NewDecoder(response.Body).Decode(&line) != nil {
-		return answer{}
+		return probeResult{}
 	}
-	return answer{state: line.Router}
+	return probeResult{state: line.Router}
 }
 
 func target(pod *corev1.Pod) routerstate.Target {

@@ -38,8 +38,8 @@ func exceededResource(quota *corev1.ResourceQuota, needed, freed corev1.Resource
 	return ""
 }
 
-// mandatory lists the resources that every container must specify if a ResourceQuota limits them.
-var mandatory = []corev1.ResourceName{
+// quotaRequiredResources lists the resources that every container must specify if a ResourceQuota limits them.
+var quotaRequiredResources = []corev1.ResourceName{
 	corev1.ResourceCPU, corev1.ResourceRequestsCPU, corev1.ResourceLimitsCPU,
 	corev1.ResourceMemory, corev1.ResourceRequestsMemory, corev1.ResourceLimitsMemory,
 }
@@ -49,7 +49,7 @@ var mandatory = []corev1.ResourceName{
 func unspecifiedResource(quota *corev1.ResourceQuota, pod *corev1.Pod) corev1.ResourceName {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		stated := quotaUsage(&corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{c}}})
-		for _, name := range mandatory {
+		for _, name := range quotaRequiredResources {
 			_, counted := quota.Spec.Hard[name]
 			_, has := stated[name]
 			if counted && !has {
@@ -94,7 +94,7 @@ func matchesScope(scope corev1.ScopedResourceSelectorRequirement, pod *corev1.Po
 
 func isBestEffort(pod *corev1.Pod) bool {
 	usage := quotaUsage(pod)
-	return !slices.ContainsFunc(mandatory, func(name corev1.ResourceName) bool { return !new(usage[name]).IsZero() })
+	return !slices.ContainsFunc(quotaRequiredResources, func(name corev1.ResourceName) bool { return !new(usage[name]).IsZero() })
 }
 
 func matchesClass(scope corev1.ScopedResourceSelectorRequirement, class string) bool {

@@ -33,7 +33,7 @@ func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, route
 	if err != nil || elsewhere {
 		return Obstacle{}, err
 	}
-	contested, err := isContested(ctx, api, router, successor.pod, own)
+	contested, err := pendingPodsTakeRoom(ctx, api, router, successor.pod, own)
 	if err != nil || !contested {
 		return Obstacle{}, err
 	}
@@ -64,10 +64,10 @@ func needsOnlyRoom(pod *corev1.Pod) bool {
 	return tried && !hasClaim && !hasHostPort && !mustSpread && len(pod.Spec.ResourceClaims) == 0 && !dependsOnOtherPods(pod)
 }
 
-// isContested reports whether pending pods would take the capacity that evicting router frees on node, so that successor no
+// pendingPodsTakeRoom reports whether pending pods would take the capacity that evicting router frees on node, so that successor no
 // longer fits. The scheduler assigns that capacity before successor exists. Pods with a lower priority are ignored, because
 // successor would preempt them.
-func isContested(ctx context.Context, live client.Reader, router, successor *corev1.Pod, node *corev1.Node) (bool, error) {
+func pendingPodsTakeRoom(ctx context.Context, live client.Reader, router, successor *corev1.Pod, node *corev1.Node) (bool, error) {
 	present, err := podsWith(ctx, live, onNode(node.Name))
 	if err != nil {
 		return false, err

@@ -104,7 +104,7 @@ func TestRefusalWaitsOnceForAMemberThatAnswersLate(t *testing.T) {
 	}
 	m.onRefreshProbed(busy, m.refreshedProbe)
 	m.decidePostponed()
-	if len(m.postponedAsks)+len(m.unrefreshed) > 0 {
+	if len(m.postponedAsks)+len(m.nextRefreshCallbacks) > 0 {
 		t.Error("the ask still waits after the member has answered")
 	}
 }

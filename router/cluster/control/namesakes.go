@@ -43,14 +43,14 @@ func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 	if !named {
 		return
 	}
-	sessions := slices.DeleteFunc(f.liveness.named[instance], func(session wamp.ID) bool { return session == info.Session })
+	sessions := slices.DeleteFunc(f.liveness.sessionsByInstance[instance], func(session wamp.ID) bool { return session == info.Session })
 	if added {
 		// Keep only the newest sessions, in case very many share an instance name.
 		sessions = append(sessions[max(0, len(sessions)-4*maxNamesakes):], info.Session)
 	}
-	f.liveness.named[instance] = sessions
+	f.liveness.sessionsByInstance[instance] = sessions
 	if len(sessions) == 0 {
-		delete(f.liveness.named, instance)
+		delete(f.liveness.sessionsByInstance, instance)
 	}
 }
 
@@ -61,7 +61,7 @@ func (m *Machine) namesakesOf(session wamp.ID) []wamp.ID {
 		return nil
 	}
 	instance, named := info.Instance()
-	sessions := m.failover.liveness.named[instance]
+	sessions := m.failover.liveness.sessionsByInstance[instance]
 	if !named || len(sessions) < 2 {
 		return nil
 	}
@@ -109,7 +109,7 @@ func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bo
 	if !p.answeredAt.Before(askedAt.Add(-pongValidity / 5)) {
 		return false
 	}
-	if p.unansweredSince.IsZero() || keepsOut && !p.keepsOut || m.Now.Sub(p.sentAt) >= election.PingWait {
+	if p.unansweredSince.IsZero() || keepsOut && !p.blocksRegister || m.Now.Sub(p.sentAt) >= election.PingWait {
 		m.requestPing(e, p, keepsOut)
 	}
 	if p.unansweredSince.IsZero() {
@@ -126,7 +126,7 @@ func (m *Machine) updateSuspicion(session wamp.ID, p *ping) {
 	callee, ok := p.callee.(contract.Suspectable)
 	if ok && m.Now.Sub(p.evaluatedAt) >= suspicionInterval {
 		p.evaluatedAt = m.Now
-		callee.SetLivenessDoubt(m.suspicionOf(session, p.keepsOut))
+		callee.SetLivenessDoubt(m.suspicionOf(session, p.blocksRegister))
 	}
 }
 

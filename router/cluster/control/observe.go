@@ -96,7 +96,7 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 		now = Activation{Stamp: e.Stamp, Term: v.Tenure(e).Term, Cause: string(v.Tenure(e).Cause)}
 	}
 	if _, follows := v.Follows(); follows {
-		m.observeFollower(w, e, now)
+		m.observeServiceProcedure(w, e, now)
 		return true
 	}
 	if now.Stamp == w.current.Stamp && !v.Held { // the callee stays active when the procedure's election is turned off
@@ -132,9 +132,9 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 	return true
 }
 
-// observeFollower emits a meta event when a service's active instance has registered or unregistered the procedure of w. A
+// observeServiceProcedure emits a meta event when a service's active instance has registered or unregistered the procedure of w. A
 // change of the active instance itself is reported once, for the service.
-func (m *Machine) observeFollower(w *watch, e *registry.Entry, now Activation) {
+func (m *Machine) observeServiceProcedure(w *watch, e *registry.Entry, now Activation) {
 	if now.Stamp == w.current.Stamp && now.Term == w.current.Term {
 		return
 	}
@@ -182,7 +182,7 @@ func (m *Machine) noteAnnounced(key registry.ProcedureKey, active Activation) {
 	}
 	if e := p.Callees().FindLocal(active.Stamp); e != nil {
 		r := p.Record(e)
-		w := m.touch(p, &registry.Record{Invoke: registry.First})
+		w := m.scheduleActiveCheck(p, &registry.Record{Invoke: registry.First})
 		w.announced = max(w.announced, active.Term) // announcements can complete in any order
 		m.updateRecord(m.Self, &r)
 	}

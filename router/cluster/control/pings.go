@@ -48,15 +48,15 @@ func (*calleeAlive) kind() MessageKind { return kindCalleeAlive }
 type pingState struct {
 	histories map[wamp.ID]*pingHistory // the sessions whose pings this router has requested
 	pings     map[wamp.ID]*ping        // the local sessions with an unanswered ping
-	// named maps each instance in the cluster to its sessions, oldest first.
-	named map[registry.Instance][]wamp.ID
+	// sessionsByInstance maps each instance in the cluster to its sessions, oldest first.
+	sessionsByInstance map[registry.Instance][]wamp.ID
 	// beingRemoved is the set of local sessions whose records are only partly removed, because that takes several steps.
 	beingRemoved map[wamp.ID]bool
 }
 
 func newPingState() pingState {
 	return pingState{
-		histories: map[wamp.ID]*pingHistory{}, pings: map[wamp.ID]*ping{}, named: map[registry.Instance][]wamp.ID{}, beingRemoved: map[wamp.ID]bool{},
+		histories: map[wamp.ID]*pingHistory{}, pings: map[wamp.ID]*ping{}, sessionsByInstance: map[registry.Instance][]wamp.ID{}, beingRemoved: map[wamp.ID]bool{},
 	}
 }
 
@@ -70,7 +70,7 @@ type pingHistory struct {
 	unregisteredAt time.Time
 	// blocksRegister is true if, at the latest ping request, the session blocked a REGISTER by another session of its
 	// instance.
-	keepsOut bool
+	blocksRegister bool
 	// waiting is the set of elections to wake when the session answers.
 	waiting map[election.Key]struct{}
 }
@@ -83,8 +83,8 @@ type ping struct {
 	dropAt time.Time
 	// blocksRegister is true if any request for this ping said that the session blocks a REGISTER by another session of its
 	// instance. evaluatedAt is when the consequences of the missing answer were last evaluated, or zero.
-	keepsOut    bool
-	evaluatedAt time.Time
+	blocksRegister bool
+	evaluatedAt    time.Time
 }
 
 func (m *Machine) pingHistoryOf(session wamp.ID) *pingHistory {
@@ -124,7 +124,7 @@ func (m *Machine) provedAlive(e *registry.Entry) bool {
 
 func (m *Machine) requestPing(e *registry.Entry, p *pingHistory, keepsOut bool) {
 	p.sentAt = m.Now
-	p.keepsOut = keepsOut
+	p.blocksRegister = keepsOut
 	if p.unansweredSince.IsZero() {
 		p.unansweredSince = m.Now
 	}
@@ -148,7 +148,7 @@ func (m *Machine) onCalleePing(from *Peer, request *calleePing) {
 	case !slices.Contains(started.askers, from):
 		started.askers = append(started.askers, from)
 	}
-	started.keepsOut = started.keepsOut || request.KeepsOut
+	started.blocksRegister = started.blocksRegister || request.KeepsOut
 }
 
 // sessionHandle returns the handle of a session here that has a registration, or nil.

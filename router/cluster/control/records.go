@@ -57,11 +57,11 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 			e.Detail = described.Encode()
 			entry.SetStanding(e.Detail, nil)
 		}
-		m.touch(p, e)
+		m.scheduleActiveCheck(p, e)
 		before := p.Callees()
 		m.updateCallees(p, e, &entry, nil)
 		m.election.Changed(p, before, nil, &entry)
-		m.noteRivals(p)
+		m.noteConflictingCallees(p)
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 		if first {
 			m.emitProcedure(RegistrationCreated, p, e)
@@ -100,7 +100,7 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	if !ok || who != m.Self && m.Table.Flaw.Is(registry.FlawSecretEjection) {
 		return
 	}
-	w := m.touch(p, e)
+	w := m.scheduleActiveCheck(p, e)
 	before := p.Callees()
 	old := entryOf(p, who, e.Key.Session)
 	next := *old

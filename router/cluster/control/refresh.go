@@ -21,7 +21,7 @@ type pendingRefresh struct {
 
 // Refresh calls the function then, within a step, once this router has received all changes that the other replicas have
 // confirmed to their clients so far. It waits at most a second for a replica that does not answer.
-func (m *Machine) Refresh(then func()) { m.unrefreshed = append(m.unrefreshed, then) }
+func (m *Machine) Refresh(then func()) { m.nextRefreshCallbacks = append(m.nextRefreshCallbacks, then) }
 
 // advanceRefresh completes the pending Refresh if all members have answered or AckTimeout has passed, and starts the next
 // one.
@@ -42,12 +42,12 @@ func (m *Machine) advanceRefresh() {
 				then()
 			}
 		}
-		if len(m.unrefreshed) == 0 {
+		if len(m.nextRefreshCallbacks) == 0 {
 			return
 		}
 		m.lastProbe++
-		m.refreshing = &pendingRefresh{probe: m.lastProbe, missing: map[*Peer]uint64{}, since: m.Now, then: m.unrefreshed}
-		m.unrefreshed = nil
+		m.refreshing = &pendingRefresh{probe: m.lastProbe, missing: map[*Peer]uint64{}, since: m.Now, then: m.nextRefreshCallbacks}
+		m.nextRefreshCallbacks = nil
 		for _, p := range m.Peers {
 			if p.Linked {
 				m.refreshing.missing[p] = p.linkCount

@@ -58,7 +58,7 @@ func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry
 	if pinged := m.failover.liveness.histories[entry.Session]; pinged != nil {
 		pinged.unregisteredAt = m.Now
 	}
-	w := m.touch(p, e)
+	w := m.scheduleActiveCheck(p, e)
 	if w != nil {
 		w.noteRemoval(entry)
 	}

@@ -28,9 +28,9 @@ type registrationConflict struct {
 	after     time.Time // when to try again to resolve the conflict
 }
 
-// noteRivals records p if it has several callees despite the policy single. All replicas do so, because any of them may
+// noteConflictingCallees records p if it has several callees despite the policy single. All replicas do so, because any of them may
 // become the owner that resolves the conflict.
-func (m *Machine) noteRivals(p *registry.Procedure) {
+func (m *Machine) noteConflictingCallees(p *registry.Procedure) {
 	if len(p.Callees().Rivals()) > 0 && !m.Table.Flaw.Is(registry.FlawNoRevocation) {
 		if m.rivals == nil {
 			m.rivals = rivals{}
@@ -59,12 +59,12 @@ func (m *Machine) RevokeRivals() {
 			continue
 		}
 		if m.Table.ActingEpoch(p.Slot, m.Now) != 0 {
-			m.revokeRival(p, m.rivals[id])
+			m.revokeConflictingCallees(p, m.rivals[id])
 		}
 	}
 }
 
-func (m *Machine) revokeRival(p *registry.Procedure, r *registrationConflict) {
+func (m *Machine) revokeConflictingCallees(p *registry.Procedure, r *registrationConflict) {
 	v := p.Callees()
 	survivor := v.Survivor()
 	if r.survivor != survivor.Stamp {
@@ -108,9 +108,9 @@ func (m *Machine) onProbed(p *Peer, a *probed) {
 	}
 }
 
-// isRival reports whether the local registration k is due to be revoked, because it conflicts with another callee under the
+// losesConflict reports whether the local registration k is due to be revoked, because it conflicts with another callee under the
 // policy single.
-func (m *Machine) isRival(k registry.RecordKey) bool {
+func (m *Machine) losesConflict(k registry.RecordKey) bool {
 	p, ok := m.Table.Find(k.Procedure())
 	return ok && slices.ContainsFunc(p.Callees().Rivals(), func(e registry.Entry) bool {
 		return e.Member == m.Self && e.Session == k.Session

@@ -19,11 +19,11 @@ func TestRivalIsRevokedOnlyAfterTheSurvivorsRouterHasAnswered(t *testing.T) {
 	p := m.Table.FindOrAdd(registry.ProcedureKey{Realm: "r", URI: "com.book"})
 	m.Table.UpdateCallees(p, &registry.Entry{Stamp: 10, Session: 1, Invoke: registry.Single, Member: ofSurvivor.Member}, nil)
 	m.Table.UpdateCallees(p, &registry.Entry{Stamp: 20, Session: 2, Invoke: registry.Single, Member: ofRival.Member}, nil)
-	m.noteRivals(p)
+	m.noteConflictingCallees(p)
 	attempt := func(to *Peer) Message {
 		t.Helper()
 		m.Out.Messages = nil
-		m.revokeRival(p, m.rivals[p.ID])
+		m.revokeConflictingCallees(p, m.rivals[p.ID])
 		if len(m.Out.Messages) != 1 || m.Out.Messages[0].To != to {
 			t.Fatalf("sent %+v, want one message to %s", m.Out.Messages, to.Replica)
 		}

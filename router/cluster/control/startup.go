@@ -13,7 +13,7 @@ type Startup struct {
 	// yet. It would otherwise refuse registrations that they allow, and accept registrations that they forbid.
 	AwaitsDeclarations bool
 
-	met map[member.ID]bool
+	seenStarting map[member.ID]bool
 	// since is when this replica last discovered another starting replica. contacts is how many connections to the routers'
 	// load-balanced addresses had succeeded by then.
 	since    time.Time
@@ -30,7 +30,7 @@ func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why s
 		return "the documents are not loaded, so the declarations of procedures are unknown"
 	}
 	if start.since.IsZero() {
-		start.since, start.met = m.Now, map[member.ID]bool{}
+		start.since, start.seenStarting = m.Now, map[member.ID]bool{}
 	}
 	candidate := founding.Candidate{
 		Member: m.Self.ID, Replica: m.Self.Replica, Findings: *findings, Running: m.Now.Sub(m.started),
@@ -44,8 +44,8 @@ func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why s
 			candidate.Serving = true
 		case p.state == Joining:
 			candidate.Starting = append(candidate.Starting, p.Replica)
-			if !start.met[p.ID] {
-				start.met[p.ID], start.since, start.contacts = true, m.Now, findings.Contacts
+			if !start.seenStarting[p.ID] {
+				start.seenStarting[p.ID], start.since, start.contacts = true, m.Now, findings.Contacts
 			}
 		}
 	}

@@ -22,7 +22,7 @@ type watch struct {
 // scheduleActiveCheck arranges for p's active callee to be checked for a change after the current input, and returns the
 // state that tracks it. It must be called before the callee list changes. It returns nil for a procedure that has no active
 // callee to report.
-func (m *Machine) touch(p *registry.Procedure, e *registry.Record) *watch {
+func (m *Machine) scheduleActiveCheck(p *registry.Procedure, e *registry.Record) *watch {
 	w := m.failover.watches[p.ID]
 	if w == nil {
 		if e.Invoke != registry.First && e.Invoke != registry.Last && e.Detail == "" && !m.declaresActive(p.Key) {
@@ -42,7 +42,7 @@ func (m *Machine) declaresActive(key registry.ProcedureKey) bool {
 	return d != nil && (d.Failover != nil || d.Invoke != registry.RoundRobin && d.Invoke != registry.Random)
 }
 
-func (m *Machine) touchAll() {
+func (m *Machine) scheduleAllActiveChecks() {
 	for id := range m.failover.watches {
 		m.failover.dirty[id] = struct{}{}
 	}
@@ -50,7 +50,7 @@ func (m *Machine) touchAll() {
 
 // reportActiveChanges checks the procedures that are scheduled for it, and reports each change of an active callee. It stops
 // tracking procedures whose active callee follows from their callee list or their service.
-func (m *Machine) observeDirty() {
+func (m *Machine) reportActiveChanges() {
 	f := &m.failover
 	for _, key := range m.election.Out.Settled {
 		id, waits := f.awaiting[key]
@@ -71,7 +71,7 @@ func (m *Machine) observeDirty() {
 		case m.election.Await(w.key):
 			f.awaiting[w.key] = id
 		case !m.observeWatch(w):
-			f.timed[id] = struct{}{}
+			f.dirtyAtTick[id] = struct{}{}
 		}
 	}
 }

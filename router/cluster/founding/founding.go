@@ -26,13 +26,13 @@ type Peers struct {
 }
 
 const (
-	// foundWait is how long a majority of starting replicas waits for the rest, counted from the last new link. It must be
+	// foundingWait is how long a majority of starting replicas waits for the rest, counted from the last new link. It must be
 	// longer than a load balancer needs to detect a replica.
-	foundWait = 10 * time.Second
-	// foundContacts is how many connections to Peers.Join must have succeeded before an incomplete group founds a cluster.
+	foundingWait = 10 * time.Second
+	// foundingContacts is how many connections to Peers.Join must have succeeded before an incomplete group founds a cluster.
 	// If a missing replica were serving, one of these connections would have reached it. The probability of missing it is
 	// 3e-11 for two of three replicas, and 3e-7 for many replicas of which one is missing.
-	foundContacts = 30
+	foundingContacts = 30
 	// JoinWait is how long a replica tries frequently to join others. If the number of replicas is
 	// not known, it serves after this time without those that it cannot reach.
 	JoinWait = 10 * time.Second
@@ -103,10 +103,10 @@ func (s *Candidate) MayServe() (ok bool, why string) {
 	case 2*present < expected || 2*present == expected && !first:
 		return false, s.Findings.withErrors(fmt.Sprintf(
 			"no serving router was found, and %d of %d have started%s: more than half are needed", present, expected, s.absent(expected)))
-	case s.Unchanged < foundWait:
+	case s.Unchanged < foundingWait:
 		return false, s.Findings.withErrors(fmt.Sprintf(
-			"no serving router was found, and %d of %d have started: waiting %v for the others%s", present, expected, foundWait, s.absent(expected)))
-	case len(s.Findings.Peers.Join) > 0 && s.Contacts < foundContacts:
+			"no serving router was found, and %d of %d have started: waiting %v for the others%s", present, expected, foundingWait, s.absent(expected)))
+	case len(s.Findings.Peers.Join) > 0 && s.Contacts < foundingContacts:
 		return false, s.Findings.withErrors(fmt.Sprintf(
 			"%d of %d routers have started%s, and whether another one serves is not known: %s leads to too few routers",
 			present, expected, s.absent(expected), strings.Join(s.Findings.Peers.Join, ", ")))

@@ -84,7 +84,7 @@ type Skip struct {
 	skipUnreachable bool      // skip callees whose host does not respond
 	allowLeft       bool      // allow callees that are reconnecting
 
-	passed *passedSet // Busy and Limited as a set; built by passedOver
+	busyCallees *busyCalleeSet // Busy and Limited as a set; built by passedOver
 }
 
 // allows reports whether the callee may get the call.

@@ -15,17 +15,17 @@ const shortList = 8
 // listIndex holds precomputed results for a long callee list, to avoid linear searches.
 type listIndex struct {
 	// These fields are computed when the list is built, since package control reads them after each change.
-	summary   summary
-	tenured   []*Entry  // the callees that are not standbys
-	away      []*Entry  // the callees that are reconnecting to another router
-	publicIDs []wamp.ID // the callees' distinct public ids, except 0
-	services  []string  // the distinct services that the callees belong to
-	members   []*Member // the distinct routers of the callees
-	ofSession sessionTable
+	summary     summary
+	nonStandbys []*Entry  // the callees that are not standbys
+	away        []*Entry  // the callees that are reconnecting to another router
+	publicIDs   []wamp.ID // the callees' distinct public ids, except 0
+	services    []string  // the distinct services that the callees belong to
+	members     []*Member // the distinct routers of the callees
+	ofSession   sessionTable
 	// backingArray holds the list's entries, including spare capacity. The next version of the list can append a callee
 	// there without copying. Only one list may do so, so extend sets backingArray to nil. Only the goroutine that changes
 	// the table uses it.
-	memory []Entry
+	backingArray []Entry
 
 	ofInstance lookup[string]
 	// local indexes the local callees by session. It is built on first use, so that a burst of registrations does not
@@ -41,7 +41,7 @@ func (v *CalleeList) buildIndex() {
 	if len(v.Entries) <= shortList {
 		return
 	}
-	index := &listIndex{memory: v.Entries[:cap(v.Entries)], ofSession: newSessionTable(v.Entries)}
+	index := &listIndex{backingArray: v.Entries[:cap(v.Entries)], ofSession: newSessionTable(v.Entries)}
 	v.Entries = slices.Clip(v.Entries)
 	for i := range v.Entries {
 		index.add(&v.Entries[i])
@@ -53,10 +53,10 @@ func (v *CalleeList) buildIndex() {
 // over the backing array. So an index is extended at most once, which makes it safe to append to its slices.
 func (index *listIndex) extend(entries []Entry) *listIndex {
 	next := &listIndex{
-		summary: index.summary, tenured: index.tenured, away: index.away, publicIDs: index.publicIDs, services: index.services,
-		members: index.members, ofSession: index.ofSession, memory: index.memory,
+		summary: index.summary, nonStandbys: index.nonStandbys, away: index.away, publicIDs: index.publicIDs, services: index.services,
+		members: index.members, ofSession: index.ofSession, backingArray: index.backingArray,
 	}
-	index.memory = nil
+	index.backingArray = nil
 	next.add(&entries[len(entries)-1])
 	next.ofSession.add(entries)
 	return next
@@ -75,7 +75,7 @@ func (index *listIndex) add(e *Entry) {
 		index.away = append(index.away, e)
 	}
 	if e.state.Phase != standing.Standby {
-		index.tenured = append(index.tenured, e)
+		index.nonStandbys = append(index.nonStandbys, e)
 	}
 }
 
@@ -223,10 +223,10 @@ func (v *CalleeList) FindAway(which func(*Entry) bool) *Entry {
 	return findAmong(index.away, which)
 }
 
-// eachTenured calls f for the callees that are not standbys.
-func (v *CalleeList) eachTenured(f func(*Entry)) {
+// eachNonStandby calls f for the callees that are not standbys.
+func (v *CalleeList) eachNonStandby(f func(*Entry)) {
 	if index := v.index.Load(); index != nil {
-		for _, e := range index.tenured {
+		for _, e := range index.nonStandbys {
 			f(e)
 		}
 		return
@@ -245,7 +245,7 @@ func (v *CalleeList) FindTenured(which func(*Entry) bool) *Entry {
 	if index == nil {
 		return v.Find(func(e *Entry) bool { return e.Standing().Phase != standing.Standby && which(e) })
 	}
-	return findAmong(index.tenured, which)
+	return findAmong(index.nonStandbys, which)
 }
 
 // withStamp returns the callees with the given stamp, the sequence number of a registration. There can be several, because
@@ -271,9 +271,9 @@ func (v *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
 	return nil
 }
 
-// passedSet is the set of callees that a call skips because their queue is full or they are at their concurrency limit. Its
+// busyCalleeSet is the set of callees that a call skips because their queue is full or they are at their concurrency limit. Its
 // sources, Skip.Busy and Skip.Limited, only grow while a callee is chosen, so the set is extended incrementally.
-type passedSet struct {
+type busyCalleeSet struct {
 	stamps        map[uint64]struct{}
 	busy, limited int // how many elements of each slice have been added to stamps
 }
@@ -284,10 +284,10 @@ func (s *Skip) passedOver(stamp uint64) bool {
 	if len(s.Busy)+len(s.Limited) <= shortList {
 		return slices.Contains(s.Busy, stamp) || slices.Contains(s.Limited, stamp)
 	}
-	set := s.passed
+	set := s.busyCallees
 	if set == nil || set.busy > len(s.Busy) || set.limited > len(s.Limited) {
-		set = &passedSet{stamps: make(map[uint64]struct{}, len(s.Busy)+len(s.Limited))}
-		s.passed = set
+		set = &busyCalleeSet{stamps: make(map[uint64]struct{}, len(s.Busy)+len(s.Limited))}
+		s.busyCallees = set
 	}
 	for ; set.busy < len(s.Busy); set.busy++ {
 		set.stamps[s.Busy[set.busy]] = struct{}{}

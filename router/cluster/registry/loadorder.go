@@ -2,8 +2,8 @@ package registry
 
 import "github.com/google/btree"
 
-// fewLoads is the number of callees up to which comparing all their loads is cheaper than using a LoadOrder.
-const fewLoads = 16
+// maxLinearLoadScan is the number of callees up to which comparing all their loads is cheaper than using a LoadOrder.
+const maxLinearLoadScan = 16
 
 // LoadOrder finds the least busy callee of a long list in O(log n). It is not safe for concurrent use. The zero value
 // is ready to use.

@@ -21,7 +21,7 @@ func TestLoadOrderChoosesAsAComparisonOfAllCallees(t *testing.T) {
 			added := &Entry{Stamp: stamp, Session: wamp.ID(stamp), Invoke: RoundRobin, Member: members[random.IntN(len(members))]}
 			v = v.with(added, nil, declared)
 		}
-		for range 3 * fewLoads {
+		for range 3 * maxLinearLoadScan {
 			join()
 		}
 		var order LoadOrder

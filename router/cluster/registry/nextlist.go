@@ -38,11 +38,11 @@ func (v *CalleeList) adding(add *Entry) *CalleeList {
 		// another copy.
 		return v.copying(add, nil, shortList)
 	}
-	if len(index.memory) <= n {
+	if len(index.backingArray) <= n {
 		return v.copying(add, nil, n/spareShare)
 	}
-	index.memory[n] = *add
-	next := &CalleeList{Entries: index.memory[: n+1 : n+1]}
+	index.backingArray[n] = *add
+	next := &CalleeList{Entries: index.backingArray[: n+1 : n+1]}
 	next.index.Store(index.extend(next.Entries))
 	return next
 }

@@ -256,9 +256,9 @@ func (v *CalleeList) Served() bool {
 }
 
 // covering maps a realm to an index of its services' patterns, which declare all procedures that they match.
-type covering map[string]*pattern.Index[cover]
+type covering map[string]*pattern.Index[servicePattern]
 
-type cover struct {
+type servicePattern struct {
 	pattern     ProcedureKey
 	declaration *Declaration
 }
@@ -270,23 +270,23 @@ func newCovering(declared map[ProcedureKey]*Declaration) covering {
 			continue
 		}
 		if all[key.Realm] == nil {
-			all[key.Realm] = &pattern.Index[cover]{}
+			all[key.Realm] = &pattern.Index[servicePattern]{}
 		}
-		all[key.Realm].Add(key.Match, key.URI, cover{pattern: key, declaration: d.Covers})
+		all[key.Realm].Add(key.Match, key.URI, servicePattern{pattern: key, declaration: d.Covers})
 	}
 	return all
 }
 
 // find returns the service pattern that matches key, or the zero value. A prefix matches registrations of any kind below it,
 // and a wildcard matches only exact registrations.
-func (c covering) find(key ProcedureKey) cover {
+func (c covering) find(key ProcedureKey) servicePattern {
 	index := c[key.Realm]
 	if index == nil || key.IsService() {
-		return cover{}
+		return servicePattern{}
 	}
 	found, ok := index.Best(key.URI)
 	if !ok || found.pattern.Match != Prefix && key.Match != Exact {
-		return cover{}
+		return servicePattern{}
 	}
 	return found
 }

@@ -71,9 +71,9 @@ type trafficSplit struct {
 	groups  []group // index 0, AllCallees, is unused
 	// drained is the number of callees in drained groups.
 	drained int
-	// draws counts the calls without a key. The count determines the traffic group of the next such call. Successive callee
+	// keylessCalls counts the calls without a key. The count determines the traffic group of the next such call. Successive callee
 	// lists of a procedure share it.
-	draws *atomic.Uint32
+	keylessCalls *atomic.Uint32
 }
 
 type group struct {
@@ -87,11 +87,11 @@ func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 	if d == nil || d.Traffic == nil || len(d.Traffic.Rules) == 0 || len(d.Traffic.Rules) > maxRules || !v.Open() {
 		return
 	}
-	next := &trafficSplit{traffic: d.Traffic, draws: new(atomic.Uint32)}
+	next := &trafficSplit{traffic: d.Traffic, keylessCalls: new(atomic.Uint32)}
 	unchanged := before.division != nil && slices.Equal(before.division.traffic.Rules, d.Traffic.Rules)
 	if unchanged {
 		next.traffic = before.division.traffic
-		next.draws = before.division.draws
+		next.keylessCalls = before.division.keylessCalls
 	}
 	var lists []*CalleeList
 	switch {
@@ -223,7 +223,7 @@ func (v *CalleeList) positionOf(s *Skip) int {
 	if s.Position == 0 {
 		// Multiples of the golden ratio spread any sequence of consecutive calls more evenly than random numbers do.
 		const golden = 0x9e3779b9
-		fraction := v.division.draws.Add(1) * golden
+		fraction := v.division.keylessCalls.Add(1) * golden
 		s.Position = 1 + uint16(uint64(fraction)*positions>>32)
 	}
 	return int(s.Position-1) % positions

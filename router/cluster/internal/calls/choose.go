@@ -60,7 +60,7 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 	for {
 		e := candidates.Choose(cursor, &r.skip)
 		if e == nil {
-			return waiting.Verdict{Reason: r.whyNone(v)}
+			return waiting.Verdict{Reason: r.noCalleeReason(v)}
 		}
 		why := x.skipReason(p, v, e, r)
 		if why == 0 {
@@ -127,8 +127,8 @@ func (r *routing) keyHasMoved(v *registry.CalleeList) bool {
 	return own != nil && slices.Contains(r.skip.Limited, own.Stamp)
 }
 
-// whyNone returns why a call has skipped every callee.
-func (r *routing) whyNone(v *registry.CalleeList) waiting.Reason {
+// noCalleeReason returns why a call has skipped every callee.
+func (r *routing) noCalleeReason(v *registry.CalleeList) waiting.Reason {
 	switch {
 	case r.skip.Exhausted(v):
 		return waiting.AllDeclined

@@ -45,12 +45,12 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 // deal chooses the next callee for r and sends the call to it, as the router that owns p. origin is the caller's router.
 // call is the call's number at origin, and is used only if origin is another router.
 func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {
-	d := dealing{origin: origin, call: call}
+	d := ownerChoiceState{origin: origin, call: call}
 	return r.rotate(p, func() waiting.Verdict { return x.dealTurn(p, r, &d) })
 }
 
-// dealing holds the state that Router.deal keeps across its attempts to choose a callee.
-type dealing struct {
+// ownerChoiceState holds the state that Router.deal keeps across its attempts to choose a callee.
+type ownerChoiceState struct {
 	origin *registry.Member
 	call   uint64
 	// rerouted is true if the caller's router was told that the call went to another router. If that send fails and a local
@@ -59,7 +59,7 @@ type dealing struct {
 }
 
 // dealTurn makes one attempt to choose the next callee of the rotation and send r to it. RotationMu must be held.
-func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *dealing) waiting.Verdict {
+func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *ownerChoiceState) waiting.Verdict {
 	epoch := x.table.DealingEpoch(p.Slot, x.clock.Now())
 	if epoch == 0 {
 		return waiting.Verdict{Reason: waiting.NotOwner}
@@ -109,7 +109,7 @@ func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *dealing) waiting
 }
 
 // dealLocal delivers r to the chosen callee e, which is connected to this router, the procedure's owner.
-func (x *Router) dealLocal(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing) waiting.Reason {
+func (x *Router) dealLocal(p *registry.Procedure, e *registry.Entry, r *routing, d *ownerChoiceState) waiting.Reason {
 	caller := r.caller
 	if d.origin != x.self {
 		// Keep the order: an earlier call may have been sent directly to this callee, with a credit, and been refused.
@@ -135,7 +135,7 @@ func (x *Router) dealLocal(p *registry.Procedure, e *registry.Entry, r *routing,
 // RotationMu stays held while the frame is queued on the link, for two reasons. An owner that hands over its slot locks the
 // mutex before it sends its fence frame, which must not overtake a forwarded call. And calls must arrive in the order of
 // their sequence numbers, since a load report covers all calls up to a number.
-func (x *Router) dealRemote(p *registry.Procedure, e *registry.Entry, r *routing, d *dealing, next registry.Turn, balance *balancer) waiting.Reason {
+func (x *Router) dealRemote(p *registry.Procedure, e *registry.Entry, r *routing, d *ownerChoiceState, next registry.Turn, balance *balancer) waiting.Reason {
 	if e.Member.Full() {
 		return waiting.Busy
 	}
@@ -146,7 +146,7 @@ func (x *Router) dealRemote(p *registry.Procedure, e *registry.Entry, r *routing
 	if !x.sendTurn(d.origin, e.Member, r, &turn) {
 		return waiting.Gone
 	}
-	balance.dealt(x, p, e, next)
+	balance.countSentCall(x, p, e, next)
 	return 0
 }
 

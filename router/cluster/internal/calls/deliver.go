@@ -81,7 +81,7 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	d.Timeout = r.timeout
 	d.Stamp = stamp
 	d.Tried = r.skip.Tried
-	d.Must = r.must
+	d.Must = r.mayExceedBudget
 	d.Role = r.role
 	d.Reports = r.wantsLoad || v.Selection == registry.LeastBusy
 	d.Watched = v.DetectsOutliers
@@ -121,7 +121,7 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 		return 0
 	}
 	lacks, ok := errors.AsType[NoRoom](err)
-	if ok && r.caller != nil && !r.must {
+	if ok && r.caller != nil && !r.mayExceedBudget {
 		r.memoryWaiter = lacks.Waiter
 		return waiting.NoMemory
 	}

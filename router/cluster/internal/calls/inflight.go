@@ -28,15 +28,15 @@ type openCall struct {
 	killed bool
 	// calleeUnknown is true if the call was sent to the owner because this router knew no callee.
 	calleeUnknown bool
-	// departure registers the call as in flight with package ordering, until it is answered. It is the zero value if the
+	// sentCall registers the call as in flight with package ordering, until it is answered. It is the zero value if the
 	// order does not matter.
-	departure ordering.SentCall
+	sentCall ordering.SentCall
 	// window is the flow control for progressive results. It is nil until the first one arrives.
 	window *resultWindow
 }
 
 // followed reports whether the caller has sent further calls behind this one.
-func (c *openCall) followed() bool { return c.order != nil && c.order.paths.SentAfter(c.departure) }
+func (c *openCall) followed() bool { return c.order != nil && c.order.paths.SentAfter(c.sentCall) }
 
 // openShards is the number of locks in openCalls. Consecutive calls cycle through all shards, so more shards would only use
 // more CPU cache.
@@ -88,7 +88,7 @@ func (o *openCalls) update(call uint64, change func(*openCall)) bool {
 // take removes a call and returns it. Only one of several goroutines gets it.
 func (o *openCalls) take(call uint64) (openCall, bool) {
 	c, ok := o.remove(call)
-	c.departure.End()
+	c.sentCall.End()
 	return c, ok
 }
 
@@ -134,7 +134,7 @@ func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Membe
 	}
 	open := openCall{callRecord: r.withState(stateInFlight), procedure: r.procedure, at: to, calleeUnknown: r.calleeUnknown}
 	if r.order != nil {
-		open.departure, request.Behind = x.ordering.Depart(&r.order.paths, to, dealt)
+		open.sentCall, request.Behind = x.ordering.Depart(&r.order.paths, to, dealt)
 	}
 	x.open.set(request.Number, open)
 	r.caller.Sent(request.Number)

@@ -27,8 +27,8 @@ type balancer struct {
 type remoteLoad struct {
 	member *registry.Member
 	registry.Load
-	// dealt holds the sequence numbers of the calls sent to the callee that its last load report does not include.
-	dealt []uint64
+	// unreportedCalls holds the sequence numbers of the calls sent to the callee that its last load report does not include.
+	unreportedCalls []uint64
 }
 
 // balance sets up r.skip to choose the least busy callee, and returns p's balancer. It returns nil if p does not use
@@ -76,13 +76,13 @@ func (b *balancer) load(p *registry.Procedure, e *registry.Entry) registry.Load 
 	}
 	l := b.loads[e.Stamp]
 	if l != nil {
-		return registry.Load{Open: l.Open + len(l.dealt), Limit: l.Limit}
+		return registry.Load{Open: l.Open + len(l.unreportedCalls), Limit: l.Limit}
 	}
 	return registry.Load{Limit: int(p.Callees().Concurrency)} // assume that the callee is idle until its first report
 }
 
-// dealt adds a call that was just sent to the remote callee e to e's load. b may be nil.
-func (b *balancer) dealt(x *Router, p *registry.Procedure, e *registry.Entry, turn registry.Turn) {
+// countSentCall adds a call that was just sent to the remote callee e to e's load. b may be nil.
+func (b *balancer) countSentCall(x *Router, p *registry.Procedure, e *registry.Entry, turn registry.Turn) {
 	if b == nil {
 		return
 	}
@@ -94,7 +94,7 @@ func (b *balancer) dealt(x *Router, p *registry.Procedure, e *registry.Entry, tu
 		// Ask for the callee's load, since it may have long calls whose end would be reported only much later.
 		peer.Send(e.Member, nil, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Asker: x.self.Hash, Turn: turn})
 	}
-	l.dealt = append(l.dealt, turn.Seq)
+	l.unreportedCalls = append(l.unreportedCalls, turn.Seq)
 }
 
 // reportLoad reports the load of a callee here to the owner. RotationMu must be held.
@@ -170,7 +170,7 @@ func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	}
 	l.Load = load.Load
 	if load.Turn.Epoch == b.epoch {
-		l.dealt = slices.DeleteFunc(l.dealt, func(turn uint64) bool { return turn <= load.Turn.Seq })
+		l.unreportedCalls = slices.DeleteFunc(l.unreportedCalls, func(turn uint64) bool { return turn <= load.Turn.Seq })
 	}
 	b.reorder(p, load.Turn.Stamp)
 }

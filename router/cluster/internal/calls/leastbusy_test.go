@@ -14,7 +14,7 @@ func TestLeastBusyForgetsCalleesAndProceduresThatHaveGone(t *testing.T) {
 	b := l.x.balancerOf(l.p)
 	for i := range 1000 {
 		callee := &registry.Entry{Stamp: uint64(10 + i), Member: l.other}
-		b.dealt(l.x, l.p, callee, registry.Turn{})
+		b.countSentCall(l.x, l.p, callee, registry.Turn{})
 
 		p := l.x.table.FindOrAdd(registry.ProcedureKey{Realm: "realm1", URI: strconv.Itoa(i)})
 		l.x.balancerOf(p)

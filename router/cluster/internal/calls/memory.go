@@ -19,8 +19,8 @@ const (
 
 // callMemory tracks the memory that a call has charged to its caller's budget. freeMemory returns all of it.
 type callMemory struct {
-	must  bool // the call may exceed the budget; see Call.Must
-	owned bool // details, payload and uri are copies that belong to the call
+	mayExceedBudget bool // the call may exceed the budget; see Call.Must
+	owned           bool // details, payload and uri are copies that belong to the call
 	// paysQueue is true if the memory of the call's queue is charged to this call, now or when the call is copied.
 	paysQueue bool
 	// overhead is the number of bytes charged for bookkeeping, and content the number charged for the copy of the call.
@@ -34,9 +34,9 @@ func (r *routing) size() int {
 	return CopyOverhead + len(r.uri) + len(r.details.Raw) + r.payload.Size()
 }
 
-// own copies the call's content out of its message or frame, and charges the caller's budget. If the budget is used up, it
+// copyContent copies the call's content out of its message or frame, and charges the caller's budget. If the budget is used up, it
 // returns a Waiter. freeMemory must be called when the call has been sent or has ended.
-func (r *routing) own() Waiter {
+func (r *routing) copyContent() Waiter {
 	if r.owned {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (r *routing) own() Waiter {
 	if !shared {
 		content = r.size()
 	}
-	if r.must || flaw.Is(flaw.UnboundedMemory) {
+	if r.mayExceedBudget || flaw.Is(flaw.UnboundedMemory) {
 		r.caller.Memory().Force(overhead + content)
 	} else {
 		full := r.caller.Memory().Take(overhead + content)
@@ -71,7 +71,7 @@ func (r *routing) own() Waiter {
 	r.uri = strings.Clone(r.uri)
 	r.original = nil
 	r.owned = true
-	r.must = true
+	r.mayExceedBudget = true
 	return nil
 }
 

@@ -26,11 +26,11 @@ type CalleeHealth struct {
 	answered     bool
 	// period is incremented when an ejection ends. The outcomes of calls from an earlier period are ignored.
 	period uint32
-	// listed is true if the failure about to be recorded is an error listed in outlierDetection.errors.
-	listed bool
-	// unlisted counts the consecutive failures that are not in outlierDetection.errors. It keeps counting during an ejection
+	// nextErrorIsListed is true if the failure about to be recorded is an error listed in outlierDetection.errors.
+	nextErrorIsListed bool
+	// unlistedFailures counts the consecutive failures that are not in outlierDetection.errors. It keeps counting during an ejection
 	// for listed errors, since the callee may still get calls then.
-	unlisted int
+	unlistedFailures int
 	// unavailable is true if the callee's failures suffice to eject it even without counting the errors listed in
 	// outlierDetection.errors.
 	unavailable bool
@@ -64,7 +64,7 @@ func (h *CalleeHealth) Answered(period uint32) {
 	defer h.mu.Unlock()
 	if period == h.period {
 		h.failures = 0
-		h.unlisted = 0
+		h.unlistedFailures = 0
 		h.answered = true
 	}
 }
@@ -73,7 +73,7 @@ func (h *CalleeHealth) Answered(period uint32) {
 func (h *CalleeHealth) NoteListedError() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.listed = true
+	h.nextErrorIsListed = true
 }
 
 // countUnlisted counts a consecutive failed call, or resets the count if its error is listed in outlierDetection.errors. It
@@ -81,17 +81,17 @@ func (h *CalleeHealth) NoteListedError() {
 func (h *CalleeHealth) countUnlisted(period uint32, d *registry.OutlierDetection) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	listed := h.listed
-	h.listed = false
+	listed := h.nextErrorIsListed
+	h.nextErrorIsListed = false
 	if period != h.period || h.unavailable {
 		return false
 	}
 	if listed {
-		h.unlisted = 0
+		h.unlistedFailures = 0
 		return false
 	}
-	h.unlisted++
-	h.unavailable = h.unlisted >= d.Failures || h.onProbation()
+	h.unlistedFailures++
+	h.unavailable = h.unlistedFailures >= d.Failures || h.onProbation()
 	return h.unavailable
 }
 
@@ -132,7 +132,7 @@ func (h *CalleeHealth) readmit(now time.Time) {
 	h.answered = false
 	h.readmittedAt = now
 	h.period++
-	h.unlisted = 0
+	h.unlistedFailures = 0
 	h.unavailable = false
 }
 

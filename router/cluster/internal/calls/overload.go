@@ -38,7 +38,7 @@ func (r *routing) Refuse(waited time.Duration) {
 // flowLacksMemory returns a Waiter if the new call's fairness group (flow) already uses more than its share of the remaining
 // memory, and otherwise nil. The call must be in its queue.
 func (r *routing) flowLacksMemory() Waiter {
-	if r.must {
+	if r.mayExceedBudget {
 		return nil
 	}
 	calls, bytes := r.queue().FlowOf(r)

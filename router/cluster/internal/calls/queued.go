@@ -24,7 +24,7 @@ func (r *routing) queue() *waiting.Queue {
 // Send implements waiting.Request.
 func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
 	queues := r.wait.queues
-	if !r.caller.Open() || r.must && queues.x.refuseForbidden(r) {
+	if !r.caller.Open() || r.mayExceedBudget && queues.x.refuseForbidden(r) {
 		return waiting.Verdict{}
 	}
 	r.skip = registry.Skip{Random: queues.x.Random, Tried: r.skip.Tried, Key: r.skip.Key}

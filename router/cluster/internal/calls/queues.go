@@ -208,7 +208,7 @@ func (queues *realmQueues) keep(r *routing) Waiter {
 	if r.state != stateQueued {
 		return r.memoryWaiter
 	}
-	lacks := r.own()
+	lacks := r.copyContent()
 	if lacks != nil {
 		queues.machine.Remove(&r.wait.Call)
 		return lacks

@@ -71,7 +71,7 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 	r.fromRequest(x, via, &refused.Request, refused.Key)
 	r.callRecord = c.withState(stateRouted)
 	r.uri = cmp.Or(r.uri, c.name)
-	r.must = true
+	r.mayExceedBudget = true
 	refusal := waiting.Refusal{From: from, Callee: refused.Callee, Reason: refused.Reason}
 	switch refused.Reason {
 	case waiting.AllDeclined:
@@ -102,7 +102,7 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 		return
 	}
 	r.via = nil
-	r.own() // copy the content, since the frame is valid only until this function returns
+	r.copyContent() // copy the content, since the frame is valid only until this function returns
 	queues.post(func() { queues.requeue(&r, refusal) })
 }
 
@@ -132,7 +132,7 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 	}
 	route := &routing{
 		callRecord: d.record.withState(stateRouted),
-		callMemory: callMemory{must: true},
+		callMemory: callMemory{mayExceedBudget: true},
 		procedure:  d.Registration,
 		number:     d.number,
 		uri:        d.Procedure(),
@@ -155,7 +155,7 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 func (x *Router) Retry(realm string, c *Call) {
 	var route routing
 	route.fromCall(x, realm, c)
-	route.must = true
+	route.mayExceedBudget = true
 	route.owned = true
 	route.original = nil
 	x.requeue(&route)

@@ -69,9 +69,9 @@ const (
 	answerWindow = 1 << 20
 	// answerOverhead is the number of bytes that a result takes of answerWindow in addition to its payload.
 	answerOverhead = 64
-	// maxTakenPause is the longest pause before the caller's router checks again whether a slow
+	// maxResultAckBackoff is the longest pause before the caller's router checks again whether a slow
 	// caller has received its results.
-	maxTakenPause = 50 * time.Millisecond
+	maxResultAckBackoff = 50 * time.Millisecond
 )
 
 // count adds the size of the progressive result a to s.sent.
@@ -177,7 +177,7 @@ func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t 
 	case room:
 		peer.Send(to, nil, wire.ResultsTaken{Number: call, Bytes: received})
 	case caller.Open():
-		pause = min(max(RoutePause, 2*pause), maxTakenPause)
+		pause = min(max(RoutePause, 2*pause), maxResultAckBackoff)
 		x.clock.AfterFunc(pause, func() { x.reportTaken(to, call, caller, t, pause) })
 	}
 }

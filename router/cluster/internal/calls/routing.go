@@ -66,7 +66,7 @@ type routing struct {
 // fromCall initializes the empty r from a local caller's new call.
 func (r *routing) fromCall(x *Router, realm string, c *Call) {
 	r.callRecord = newRecord(realm, c)
-	r.must = c.Must
+	r.mayExceedBudget = c.Must
 	r.uri = c.URI
 	r.procedure = x.table.LikelyID(r.called())
 	r.flags = c.Flags
@@ -140,7 +140,7 @@ func (r *routing) describeFor(flags registry.RegistrationFlags, settings *callse
 	}
 	r.described |= missing
 	r.details = details
-	r.must = r.must || c.Must
+	r.mayExceedBudget = r.mayExceedBudget || c.Must
 	// Store the results in c too, since the same Call is passed to Realm.Call again after a wait for memory.
 	c.described = r.described
 	c.Details = details

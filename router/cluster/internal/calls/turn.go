@@ -34,7 +34,7 @@ func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
 	}
 	// Until the call is delivered, a later CALL or UNREGISTER could overtake it. So package ordering must treat it as in
 	// flight until then.
-	defer c.departure.End()
+	defer c.sentCall.End()
 
 	// Deliver the call as if its caller were remote: its ordering constraints came with the frame, and the link's reader
 	// cannot wait for memory.

@@ -72,12 +72,12 @@ type Core struct {
 	minBatch int
 	leases   leaseQueue
 	sessions fair.Lock // admits one session's operation at a time, fairly among realms
-	// inOrder is the number of goroutines in StepInOrder that hold or wait for the lock Core.sessions.
-	inOrder atomic.Int32
+	// sessionsLockUsers is the number of goroutines in StepInOrder that hold or wait for the lock Core.sessions.
+	sessionsLockUsers atomic.Int32
 
-	// grewAt is when the cluster size was last raised, in registry.MonotonicNanos. It is taken after the announcement was
+	// clusterGrewAt is when the cluster size was last raised, in registry.MonotonicNanos. It is taken after the announcement was
 	// queued on all links.
-	grewAt atomic.Int64
+	clusterGrewAt atomic.Int64
 
 	mu sync.Mutex
 	// links maps each member that the machine considers linked, and no other, to its current link.

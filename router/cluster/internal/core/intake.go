@@ -288,7 +288,7 @@ func (c *Core) admit(requests []request) {
 // StepInOrder runs a step for a session, after all queued requests of that session. Thousands of sessions may start and end
 // at once. Only one of them at a time competes with links and ticks for the core's mutex, and realms are served round-robin.
 func (c *Core) StepInOrder(realm string, session wamp.ID, f func(*control.Machine)) {
-	c.inOrder.Add(1)
+	c.sessionsLockUsers.Add(1)
 	c.sessions.Lock(realm)
 	rest := c.stepLocked(func(m *control.Machine) {
 		for _, r := range c.intake.takeSession(session) {
@@ -297,6 +297,6 @@ func (c *Core) StepInOrder(realm string, session wamp.ID, f func(*control.Machin
 		f(m)
 	})
 	c.sessions.Unlock()
-	last := c.inOrder.Add(-1) == 0
+	last := c.sessionsLockUsers.Add(-1) == 0
 	c.finishStep(rest, last)
 }

@@ -17,7 +17,7 @@ func (c *Core) SetQuorum(replicas int) {
 		m.SetQuorum(replicas)
 	})
 	if grows {
-		c.grewAt.Store(registry.MonotonicNanos(c.driver.Now()))
+		c.clusterGrewAt.Store(registry.MonotonicNanos(c.driver.Now()))
 	}
 }
 
@@ -29,5 +29,5 @@ func (c *Core) SetQuorum(replicas int) {
 // heartbeat. On a link that came up later, it precedes every vote.
 func (c *Core) AnswersLinkCheck(from *registry.Member, upSince time.Time) bool {
 	informedAt := max(from.LastConfirmed.Load(), registry.MonotonicNanos(upSince))
-	return informedAt > c.grewAt.Load() || c.Table.Flaw.Is(flaw.EarlyLinkCheck)
+	return informedAt > c.clusterGrewAt.Load() || c.Table.Flaw.Is(flaw.EarlyLinkCheck)
 }

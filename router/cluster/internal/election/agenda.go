@@ -310,7 +310,7 @@ func (m *Machine) processElection(el *election) {
 			}
 		}
 	}
-	sessions := slices.Sorted(maps.Keys(el.tenured))
+	sessions := slices.Sorted(maps.Keys(el.nonStandbys))
 	next := m.nextInLine(el.key, list)
 	if next != nil && next.Member == m.self && !slices.Contains(sessions, next.Session) {
 		sessions = append(sessions, next.Session)

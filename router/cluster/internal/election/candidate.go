@@ -39,7 +39,7 @@ type seat struct {
 	wasIncumbent bool
 	// mainElection is the election in which the session is already active, while the session temporarily claims this single
 	// procedure as well during a merge of services. Otherwise it is nil. See standin.go.
-	standsInFor *Key
+	mainElection *Key
 	// cause is the reason why the candidate becomes active. It is published to the other routers once the candidate has
 	// enough votes.
 	cause standing.Cause
@@ -136,7 +136,7 @@ func (m *Machine) removeSeat(el *election, id wamp.ID) {
 	m.leaveRunOut(s, el.key, id)
 	m.noteHandedOver(el.key, id)
 	delete(el.seats, id)
-	delete(el.tenured, id)
+	delete(el.nonStandbys, id)
 	owner := m.sessions[id]
 	delete(owner.seats, el.key)
 	delete(owner.finishing, el.key)
@@ -247,7 +247,7 @@ func (m *Machine) advance(c *candidate) {
 		m.advanceHolder(c)
 	case c.phase == HandedOver && holder == nil:
 		m.awaitSuccessor(c)
-	case c.standsInFor != nil && holder == nil:
+	case c.mainElection != nil && holder == nil:
 		m.claimAsStandIn(c)
 	case c.phase == Claiming && m.isOutdated(c) && hasPriority(c):
 		m.regroup(c)

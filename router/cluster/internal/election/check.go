@@ -64,7 +64,7 @@ func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
 	}
 	record := e.Standing()
 	rule := phases[s.phase]
-	_, tenured := el.tenured[e.Session]
+	_, tenured := el.nonStandbys[e.Session]
 	switch {
 	case record.Phase != rule.published:
 		return fmt.Errorf("phase %v is published as %d", s.phase, record.Phase)

@@ -225,7 +225,7 @@ func (m *Machine) electionHeldBy(session wamp.ID, procedure Key) Key {
 func (m *Machine) deriveGroup(c *candidate) {
 	s := &c.next
 	wanted := cmp.Or(m.serviceHeldFor(c.key, c.entry), m.ServiceFor(c.key))
-	alone := c.list.Open() || c.standsInFor != nil
+	alone := c.list.Open() || c.mainElection != nil
 	if alone {
 		wanted = ""
 	}
@@ -255,7 +255,7 @@ func (m *Machine) deriveGroup(c *candidate) {
 		if !held.Scope().Contains(c.key) {
 			waitFor(held, c)
 			if c.former != nil && m.isVacant(c.key) {
-				c.standsInFor = &key
+				c.mainElection = &key
 			}
 			return
 		}

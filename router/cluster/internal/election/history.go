@@ -14,10 +14,10 @@ import (
 // instance.
 
 const (
-	// lostMemory is how long the procedures of a previously active instance are still expected of the service. It exceeds
+	// earlierProcedureTTL is how long the procedures of a previously active instance are still expected of the service. It exceeds
 	// the longest back-off of a crashing container. After that, an instance with such a procedure is more likely an outdated
 	// release than a repair.
-	lostMemory = 10 * time.Minute
+	earlierProcedureTTL = 10 * time.Minute
 	// probationTime is how long a standby must have had more procedures than the active instance before it takes over. It is
 	// less than the default time for which calls wait for a callee (hold), so that a call of a new procedure is still
 	// waiting then.
@@ -219,7 +219,7 @@ func (h *serviceHistory) rememberServed(now time.Time) {
 
 // forgetEarlier stops expecting the procedures that no active instance has served for earlierProcedureTTL.
 func (h *serviceHistory) forgetEarlier(now time.Time) {
-	maps.DeleteFunc(h.earlier, func(_ Key, at time.Time) bool { return now.Sub(at) >= lostMemory })
+	maps.DeleteFunc(h.earlier, func(_ Key, at time.Time) bool { return now.Sub(at) >= earlierProcedureTTL })
 }
 
 // beginTrial starts counting the failures of successor's application release, when successor replaces a healthy active

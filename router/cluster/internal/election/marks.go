@@ -27,7 +27,7 @@ func (m *Machine) ineligibilityOf(c *candidate) ineligibility {
 	return ineligibility{
 		// A drained active instance must finish its calls too, so it may still temporarily claim a procedure that they wait
 		// for.
-		drained: !c.list.Open() && c.standsInFor == nil && m.drains(c.key, c.instance, c.authID),
+		drained: !c.list.Open() && c.mainElection == nil && m.drains(c.key, c.instance, c.authID),
 		barred:  m.isBarred(c),
 		leaving: m.isLeavingStandby(c),
 	}

@@ -85,9 +85,9 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	}
 	if to == Standby {
 		c.next.Tenure = standing.Tenure{}
-		delete(c.election.tenured, session)
+		delete(c.election.nonStandbys, session)
 	} else {
-		add(&c.election.tenured, session)
+		add(&c.election.nonStandbys, session)
 	}
 	m.enqueue(c.election)
 }

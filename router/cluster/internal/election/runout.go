@@ -77,7 +77,7 @@ type runOut struct {
 	// noLongCalls is true if there was no long call to wait for at the last tick. begun is true once the handover has been
 	// allowed to stop the session's job. It is reset when the session goes back to serving, because a call has turned out to
 	// be long, or an instance whose procedures are merged into the same service still has long calls.
-	clear, begun bool
+	noLongCalls, begun bool
 	// paused holds the procedures whose new calls are held back, as their records publish. pausedSince is when the set last
 	// grew.
 	paused      longcalls.Pauses
@@ -112,7 +112,7 @@ func (m *Machine) joinRunOut(c *candidate, next handoverPlan) {
 		m.runOuts[session] = r
 		m.awaitGap(r, true)
 		// If long calls are open, the next tick evaluates them, after the session's other elections have joined.
-		r.clear = len(allWorkOf(r.handle, noTime).Long) == 0
+		r.noLongCalls = len(allWorkOf(r.handle, noTime).Long) == 0
 	}
 	add(&r.elections, c.key)
 	s := &c.runOut
@@ -141,7 +141,7 @@ func (m *Machine) postponesFailback(c *candidate) bool {
 	if r == nil || !r.urgent || m.isLeaving(c.entry.Session) {
 		return false
 	}
-	return m.runOutOf(c) == nil || !r.clear
+	return m.runOutOf(c) == nil || !r.noLongCalls
 }
 
 // leaveRunOut removes the election key from the session's wait for long calls. With the last election, the wait ends and the
@@ -213,7 +213,7 @@ func (m *Machine) mayStopJob(c *candidate, next handoverPlan) bool {
 // hasRunOut reports whether c's session has no long call to wait for, or its calls are blocked until the handover completes.
 func (m *Machine) hasRunOut(c *candidate, next handoverPlan) bool {
 	r := m.runOutOf(c)
-	if r == nil || r.clear {
+	if r == nil || r.noLongCalls {
 		return true
 	}
 	m.pollAfter(c, pollInterval)
@@ -249,9 +249,9 @@ func (m *Machine) advanceRunOuts() {
 		allWait := len(m.sessions[session].finishing) > 0
 		tooLong := func(l *longcalls.OpenCalls) bool { return l.Oldest.Age >= min(longcalls.MaxFullPause, s.Limit) }
 		resumes := r.begun && slices.ContainsFunc(slices.Collect(maps.Values(open)), tooLong) && (allWait || (servesOn && !leased))
-		if resumes || r.clear != (len(open) == 0) {
+		if resumes || r.noLongCalls != (len(open) == 0) {
 			r.begun = r.begun && !resumes
-			r.clear = len(open) == 0
+			r.noLongCalls = len(open) == 0
 			for _, key := range sortedKeys(r.elections) {
 				m.wakeSession(key, session)
 			}

@@ -40,7 +40,7 @@ func (m *Machine) appointStandIns(c *candidate) {
 		}
 		record := m.find(key, session)
 		if record != nil && record.phase == Standby && !record.next.Left {
-			record.standsInFor = &c.key
+			record.mainElection = &c.key
 			m.wakeSession(key, session)
 		}
 	}
@@ -81,7 +81,7 @@ func (m *Machine) isVacant(procedure Key) bool {
 // procedure while services are merged. It returns nil if that candidate's term has ended, or its procedures match the
 // declarations again.
 func (m *Machine) replacedHolder(c *candidate) *candidate {
-	holder := m.find(*c.standsInFor, c.entry.Session)
+	holder := m.find(*c.mainElection, c.entry.Session)
 	if holder == nil || !holder.phase.holds() || !m.isOutdated(holder) {
 		return nil
 	}
@@ -91,11 +91,11 @@ func (m *Machine) replacedHolder(c *candidate) *candidate {
 // deriveStandIn clears the mark that c claims a procedure only temporarily, during a merge of services, once that claim has
 // won or is no longer needed.
 func (m *Machine) deriveStandIn(c *candidate) {
-	if c.standsInFor == nil {
+	if c.mainElection == nil {
 		return
 	}
 	if m.replacedHolder(c) == nil || m.ServiceFor(c.key) == "" || !m.isVacant(c.key) {
-		c.standsInFor = nil
+		c.mainElection = nil
 		return
 	}
 	m.pollAfter(c, pollInterval)

@@ -202,7 +202,7 @@ func (m *Machine) holdersOf(o *switchover) (holders []*candidate) {
 func (m *Machine) advanceSwitchovers() {
 	for _, o := range m.switchovers {
 		r := m.runOuts[o.from]
-		waits := r != nil && !r.clear && !r.begun && !o.handedOver
+		waits := r != nil && !r.noLongCalls && !r.begun && !o.handedOver
 		if waits {
 			o.proceeds = false
 			o.pauses = false

@@ -62,15 +62,15 @@ func (l *Link) sendFragments(from *fanout.Publisher, via *backlog.Via, event *wi
 	event.ArgsSize = uint64(len(payload.Args))
 }
 
-// assemblies holds one buffer per realm, in which a fragmented payload is reassembled. Only the link's reader uses it.
-type assemblies struct {
+// reassemblyBuffers holds one buffer per realm, in which a fragmented payload is reassembled. Only the link's reader uses it.
+type reassemblyBuffers struct {
 	// memory is the budget that the buffers are charged to. It is set with the first fragment, and may be nil.
 	memory  *budget.Budget
 	byRealm map[string][]byte
 }
 
 // add appends a fragment to the payload of its realm. It drops a fragment that does not fit.
-func (a *assemblies) add(fragment *wire.Fragment, memory *budget.Budget) {
+func (a *reassemblyBuffers) add(fragment *wire.Fragment, memory *budget.Budget) {
 	buffer, begun := a.byRealm[fragment.Realm]
 	if !begun {
 		if a.byRealm == nil {
@@ -87,7 +87,7 @@ func (a *assemblies) add(fragment *wire.Fragment, memory *budget.Budget) {
 }
 
 // take removes and returns the reassembled payload of event. It reports whether the payload is complete.
-func (a *assemblies) take(event *wire.Event) (wamp.Payload, bool) {
+func (a *reassemblyBuffers) take(event *wire.Event) (wamp.Payload, bool) {
 	buffer := a.byRealm[event.Realm]
 	delete(a.byRealm, event.Realm)
 	a.memory.Give(cap(buffer))
@@ -105,7 +105,7 @@ func (a *assemblies) take(event *wire.Event) (wamp.Payload, bool) {
 }
 
 // drop removes all payloads, when the link has broken.
-func (a *assemblies) drop() {
+func (a *reassemblyBuffers) drop() {
 	for _, buffer := range a.byRealm {
 		a.memory.Give(cap(buffer))
 	}

@@ -17,7 +17,7 @@ type Link struct {
 	outbox fanout.Outbox
 	// fragmentLocks and assemblies are used to send and receive large payloads; see fragments.go.
 	fragmentLocks fragmentLocks
-	assemblies    assemblies
+	assemblies    reassemblyBuffers
 }
 
 // NewLink returns the state for a new link.

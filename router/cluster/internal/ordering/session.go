@@ -22,8 +22,8 @@ type Session struct {
 	mu sync.Mutex
 	// paths contains each path with a call in flight, once. It may also contain unused paths.
 	paths []*path
-	// departures counts the session's calls, starting with its first call to another router.
-	departures uint32
+	// callCount counts the session's calls, starting with its first call to another router.
+	callCount uint32
 	// behind holds the last marker frame sent behind the calls on each path; new calls must not be delivered before these
 	// markers. It is cleared when no call is in flight and this router awaits none of the markers.
 	behind wire.Marks
@@ -32,9 +32,9 @@ type Session struct {
 // path is the first hop of calls to other routers.
 type path struct {
 	to *registry.Member
-	// dealt is true if to is the procedure's owner, which chooses a callee at any router. Otherwise the callee is connected
+	// viaOwner is true if to is the procedure's owner, which chooses a callee at any router. Otherwise the callee is connected
 	// to to.
-	dealt bool
+	viaOwner bool
 	// inFlight is the number of calls on this path for which SentCall.End has not been called.
 	inFlight atomic.Int32
 	// unmarked is true if a call may have been sent on this path after its last wire.Mark. Session.mu guards it.
@@ -61,20 +61,20 @@ func (s *Session) Remote() bool { return s.remote.Load() }
 func (s *Session) SentAfter(d SentCall) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.departures != d.number
+	return s.callCount != d.number
 }
 
 // pathTo returns the entry of s.paths for to and dealt, and adds it if necessary.
 func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 	for _, p := range s.paths {
-		if p.to == to && p.dealt == dealt {
+		if p.to == to && p.viaOwner == dealt {
 			return p
 		}
 	}
 	s.remote.Store(true)
 	// Unused paths are removed, since members come and go.
 	s.paths = slices.DeleteFunc(s.paths, func(p *path) bool { return p.inFlight.Load() == 0 })
-	added := &path{to: to, dealt: dealt}
+	added := &path{to: to, viaOwner: dealt}
 	s.paths = append(s.paths, added)
 	return added
 }
@@ -84,13 +84,13 @@ func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (SentCall, wire.Marks) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.departures++
+	s.callCount++
 	behind := k.markOtherPaths(s, to, dealt)
 	p := s.pathTo(to, dealt)
 	p.inFlight.Add(1)
 	p.unmarked = true
 	s.unsent.Add(1)
-	return SentCall{path: p, number: s.departures}, behind
+	return SentCall{path: p, number: s.callCount}, behind
 }
 
 // Sent records that the frame of a call was passed to its link, or could not be.
@@ -101,7 +101,7 @@ func (s *Session) Sent() { s.unsent.Add(-1) }
 func (k *Keeper) DepartHere(s *Session) wire.Marks {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.departures++
+	s.callCount++
 	return k.markOtherPaths(s, nil, false)
 }
 
@@ -119,7 +119,7 @@ func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wir
 		}
 		inFlight = true
 		// Earlier calls to the same member arrive first anyway. Two direct paths lead to different callees.
-		if p.unmarked && p.to != to && (p.dealt || dealt) {
+		if p.unmarked && p.to != to && (p.viaOwner || dealt) {
 			p.unmarked = s.unsent.Load() > 0 // the mark may overtake a call that is not sent yet
 			k.sendMark(s, p)
 		}
@@ -133,7 +133,7 @@ func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wir
 // sendMark sends a marker frame behind the calls on p. Its arrival shows that those calls have arrived.
 func (k *Keeper) sendMark(s *Session, p *path) {
 	number := k.numbers.Add(1)
-	if peer.Send(p.to, nil, wire.Mark{Number: number, ForAll: p.dealt}) {
-		s.behind = s.behind.With(wire.MarkID{To: p.to.Hash, Dealt: p.dealt, Number: number})
+	if peer.Send(p.to, nil, wire.Mark{Number: number, ForAll: p.viaOwner}) {
+		s.behind = s.behind.With(wire.MarkID{To: p.to.Hash, Dealt: p.viaOwner, Number: number})
 	}
 }

@@ -20,11 +20,11 @@ const (
 type Buffer struct {
 	// Last is the chunk of the buffer to which the next frame is appended, once Room has made space. It is nil while nothing
 	// is queued.
-	Last []byte
-	box  *[]byte
-	full []Piece // the pieces before Last
-	size int     // unwritten bytes in full
-	cost int     // the capacity of Last if that is a large chunk, and otherwise 0
+	Last   []byte
+	pooled *[]byte
+	full   []Piece // the pieces before Last
+	size   int     // unwritten bytes in full
+	cost   int     // the capacity of Last if that is a large chunk, and otherwise 0
 
 	// Grown is the change in the memory of large pieces, in bytes, since the caller last reset the field to 0. It may be
 	// negative.
@@ -35,7 +35,7 @@ type Buffer struct {
 type Piece struct {
 	all     []byte
 	written int
-	box     *[]byte // the pointer from the sync.Pool, which Return reuses
+	pooled  *[]byte // the pointer from the sync.Pool, which Return reuses
 	cost    int
 }
 
@@ -51,8 +51,8 @@ func (p *Piece) Written(n int) { p.written += n }
 // The pools store *[]byte and not []byte, so that Put does not allocate.
 var (
 	small = sync.Pool{New: func() any { return new([]byte) }}
-	// sized has one pool for each size of large piece: the pool at index i is for a capacity of 1<<i.
-	sized [33]sync.Pool
+	// largePools has one pool for each size of large piece: the pool at index i is for a capacity of 1<<i.
+	largePools [33]sync.Pool
 )
 
 // Fits reports whether n more bytes fit into the piece b.Last, which Room may have to grow first.
@@ -79,8 +79,8 @@ func (b *Buffer) Room(n int) {
 		b.cost = 0
 	}
 	if b.size == 0 && n <= maxSmallPiece {
-		b.box = small.Get().(*[]byte)
-		if b.Last = (*b.box)[:0]; cap(b.Last) < max(n, firstPieceSize) {
+		b.pooled = small.Get().(*[]byte)
+		if b.Last = (*b.pooled)[:0]; cap(b.Last) < max(n, firstPieceSize) {
 			b.Last = make([]byte, 0, nextPowerOfTwo(max(n, firstPieceSize)))
 		}
 		return
@@ -88,11 +88,11 @@ func (b *Buffer) Room(n int) {
 	n = nextPowerOfTwo(max(n, minLargePiece))
 	b.cost = n
 	b.Grown += n
-	if box, ok := sized[bits.Len(uint(n-1))].Get().(*[]byte); ok {
-		b.box, b.Last = box, (*box)[:0]
+	if box, ok := largePools[bits.Len(uint(n-1))].Get().(*[]byte); ok {
+		b.pooled, b.Last = box, (*box)[:0]
 		return
 	}
-	b.box, b.Last = new([]byte), make([]byte, 0, n)
+	b.pooled, b.Last = new([]byte), make([]byte, 0, n)
 }
 
 // nextPowerOfTwo returns the smallest power of two that is at least n.
@@ -146,17 +146,17 @@ func (b *Buffer) DropWhole() (cost int) {
 	return cost
 }
 
-func (b *Buffer) last() Piece { return Piece{all: b.Last, box: b.box, cost: b.cost} }
+func (b *Buffer) last() Piece { return Piece{all: b.Last, pooled: b.pooled, cost: b.cost} }
 
 // Return returns the memory of a piece to the pool.
 func (p Piece) Return() {
 	n := cap(p.all)
 	switch {
 	case n <= maxSmallPiece:
-		*p.box = p.all[:0]
-		small.Put(p.box)
+		*p.pooled = p.all[:0]
+		small.Put(p.pooled)
 	case n >= minLargePiece && n == nextPowerOfTwo(n):
-		*p.box = p.all[:0]
-		sized[bits.Len(uint(n-1))].Put(p.box)
+		*p.pooled = p.all[:0]
+		largePools[bits.Len(uint(n-1))].Put(p.pooled)
 	}
 }

@@ -6,9 +6,9 @@ const (
 	// LinkWork is the most bytes that the reader of a link between routers converts or compresses itself. It is low because
 	// that goroutine serves the clients of all realms.
 	LinkWork = 16 << 10
-	// clientWork is the most bytes that a sender converts or compresses itself, unless it reads a link between routers. Such
+	// maxClientEncodeBytes is the most bytes that a sender converts or compresses itself, unless it reads a link between routers. Such
 	// senders need a limit because they may hold a lock that a link's reader needs.
-	clientWork = 256 << 10
+	maxClientEncodeBytes = 256 << 10
 	// compressionSetup is the fixed cost of compressing a message, expressed as an equivalent number of bytes. It counts
 	// against LinkWork.
 	compressionSetup = 2 << 10
@@ -23,7 +23,7 @@ func (v *Via) MayBeLinkReader() bool { return v == nil || v.linkReader }
 
 // TooMuchWork reports whether a message of n bytes is too large for the goroutine to convert or compress.
 func (v *Via) TooMuchWork(n int) bool {
-	return n > LinkWork && (n > clientWork || v.MayBeLinkReader())
+	return n > LinkWork && (n > maxClientEncodeBytes || v.MayBeLinkReader())
 }
 
 // MayCompressEvent reports whether the goroutine may compress an event of n bytes for one more subscriber, and if so records

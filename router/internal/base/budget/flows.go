@@ -10,24 +10,24 @@ import (
 // reaches that threshold first, and some memory always remains for smaller flows (Choudhury and Hahne, "Dynamic queue length
 // thresholds", 1998).
 const (
-	// flowFactor limits the waiting calls of one caller, as queue.fairness groups them, to this multiple of the free memory.
+	// fairShareFactor limits the waiting calls of one caller, as queue.fairness groups them, to this multiple of the free memory.
 	// So a single caller can fill four fifths of a budget.
-	flowFactor = 4
-	// smallFlow is how many bytes the waiting calls of one caller, as queue.fairness groups them, may hold without exceeding
+	fairShareFactor = 4
+	// minFairShare is how many bytes the waiting calls of one caller, as queue.fairness groups them, may hold without exceeding
 	// a fair share.
-	smallFlow = 64 << 10
-	// flowPause is how long a caller that exceeds its fair share of the memory waits before it tries again.
-	flowPause = 200 * time.Millisecond
+	minFairShare = 64 << 10
+	// fairShareRetryDelay is how long a caller that exceeds its fair share of the memory waits before it tries again.
+	fairShareRetryDelay = 200 * time.Millisecond
 )
 
 // CheckShare returns nil if the waiting calls of one caller, as queue.fairness groups them, may hold a total of bytes, given
 // the free memory in b's ancestors. Otherwise it returns the refused request, on which the caller can wait. It reserves
 // nothing.
 func (b *Budget) CheckShare(bytes int) *Room {
-	if b == nil || bytes <= smallFlow {
+	if b == nil || bytes <= minFairShare {
 		return nil
 	}
-	needed := int64(bytes / flowFactor)
+	needed := int64(bytes / fairShareFactor)
 	for at := b.parent; at != nil; at = at.parent {
 		if !at.hasFree(needed) || !at.realmCap.hasFree(needed) {
 			return &Room{budget: at, ofCap: at.realmCap != nil, ofFlow: true}
@@ -47,13 +47,13 @@ func (b *Budget) hasFree(n int64) bool { return b.Limit() == 0 || b.Limit()-b.Us
 // fair share.
 func (r *Room) OfFlow() bool { return r.ofFlow }
 
-// awaitShare sleeps for flowPause, or until ctx ends. A caller above its fair share of the memory polls in this way, because
+// awaitShare sleeps for fairShareRetryDelay, or until ctx ends. A caller above its fair share of the memory polls in this way, because
 // in a budget's queue it would block callers that use less.
 func awaitShare(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(flowPause):
+	case <-time.After(fairShareRetryDelay):
 		return nil
 	}
 }

@@ -10,9 +10,9 @@ import (
 // of the two kinds, the floors of all realms add up to a quarter of the router's budget, for which the container has room
 // (ceiling.go). A realm's cap is an additional budget to which all its memory is charged.
 
-// floorsPart sets the guaranteed memory of all realms together to the router's limit divided by floorsPart, once for calls
+// guaranteedMemoryDivisor sets the guaranteed memory of all realms together to the router's limit divided by guaranteedMemoryDivisor, once for calls
 // and once for long-lived data.
-const floorsPart = 4
+const guaranteedMemoryDivisor = 4
 
 // Realms divides the memory of a router among realms. It is safe for concurrent use.
 type Realms struct {
@@ -119,14 +119,14 @@ func (r *Realms) Resize() {
 			realm.Lasting.bytes.ceiling.Store(unservedCeiling)
 		}
 	}
-	reserve := r.router.Limit() / floorsPart
+	reserve := r.router.Limit() / guaranteedMemoryDivisor
 	assureFloors(calls, r.calls.Limit()+r.calls.Limit()/reservePart, reserve)
 	assureFloors(lasting, r.router.Limit()/maxShareDivisor, reserve)
 }
 
 // resize sets a realm's floors (its guaranteed memory), and the part of its cap that calls may use. Called with mu held.
 func (r *Realms) resize(realm *Realm) {
-	floor := r.router.Limit() / floorsPart / int64(max(len(r.served), 2))
+	floor := r.router.Limit() / guaranteedMemoryDivisor / int64(max(len(r.served), 2))
 	realm.Lasting.bytes.floor.Store(floor)
 	if len(r.served) < 2 {
 		floor = 0 // no other realm can use up the memory for calls

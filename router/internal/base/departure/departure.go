@@ -62,8 +62,8 @@ type Departure struct {
 	finalAttemptAt time.Time
 	// retriesEnd is when the ordinary attempts to make the session idle end at the latest, so that waiting calls are served
 	// before the final attempt begins.
-	retriesEnd time.Time
-	repeats    bool
+	retriesEnd         time.Time
+	clientRepeatsCalls bool
 
 	registrations map[wamp.ID]*registration
 
@@ -72,7 +72,7 @@ type Departure struct {
 	// there is none.
 	attempt, until time.Time
 	next           time.Time // the earliest start of the next attempt to make the session idle
-	review         time.Time // when serve next reconsiders which registrations are paused
+	nextPauseCheck time.Time // when serve next reconsiders which registrations are paused
 }
 
 // New returns a Departure that tries to make s idle before deadline. repeats is true if the client is known to repeat held
@@ -80,7 +80,7 @@ type Departure struct {
 func New(s Session, now, deadline time.Time, repeats bool) *Departure {
 	last := deadline.Add(-min(LastAttempt, deadline.Sub(now)/2))
 	retriesEnd := last.Add(-min(blockingAge, last.Sub(now)/10))
-	return &Departure{session: s, deadline: deadline, finalAttemptAt: last, retriesEnd: retriesEnd, repeats: repeats}
+	return &Departure{session: s, deadline: deadline, finalAttemptAt: last, retriesEnd: retriesEnd, clientRepeatsCalls: repeats}
 }
 
 // Step is called every few milliseconds until it reports true. Then the session has no open call, all
@@ -131,10 +131,10 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 func (d *Departure) serve(now time.Time) {
 	d.attempt = time.Time{}
 	d.session.Hold(false)
-	if now.Before(d.review) {
+	if now.Before(d.nextPauseCheck) {
 		return
 	}
-	d.review = now.Add(blockingAge)
+	d.nextPauseCheck = now.Add(blockingAge)
 	for id, r := range d.registrations {
 		d.pause(id, r.slow || r.late || r.paused && len(r.seen) > 0 && r.oldest < maxOwnPause && !now.Before(d.next))
 	}
@@ -148,7 +148,7 @@ func (d *Departure) try(now time.Time, invocations int) {
 	}
 	if !now.Before(d.until) || !now.Before(d.retriesEnd) {
 		d.failed++
-		d.next, d.review = now.Add(minRetryDelay+rand.N(minRetryDelay)), now
+		d.next, d.nextPauseCheck = now.Add(minRetryDelay+rand.N(minRetryDelay)), now
 		d.serve(now)
 		return
 	}
@@ -159,7 +159,7 @@ func (d *Departure) try(now time.Time, invocations int) {
 	}
 	// Open invocations may need to make calls, so calls are normally held only when no invocation is open. But a session
 	// that keeps calling itself always has invocations, so every third attempt holds calls regardless.
-	d.session.Hold(invocations == 0 && (d.repeats || d.failed > 0) || d.failed%3 == 2)
+	d.session.Hold(invocations == 0 && (d.clientRepeatsCalls || d.failed > 0) || d.failed%3 == 2)
 }
 
 // finish pauses the registrations for the last attempt to make the session idle before the deadline. An open invocation may

@@ -33,16 +33,16 @@ type Conn struct {
 	nextInQueue   *Conn // the next connection in a queue; guarded by that queue's lock
 	hungUp        atomic.Bool
 
-	mu       sync.Mutex
-	input    sync.Cond
-	deadline *time.Timer
-	solo     *solo // non-nil while Go's poller, and not the loop, waits for input
-	streak   uint8 // consecutive calls of Reader.Step that left input unread; see floodSteps
-	readable bool  // epoll has reported input since the socket was last found empty
-	urgent   bool  // the peer has sent TCP urgent data, at which a read stops early
-	expired  bool  // the read deadline has passed
-	parked   bool  // the reader waits for input
-	closed   bool  // set with mu and out.mu held
+	mu              sync.Mutex
+	input           sync.Cond
+	deadline        *time.Timer
+	solo            *detachedSocket // non-nil while Go's poller, and not the loop, waits for input
+	backloggedSteps uint8           // consecutive calls of Reader.Step that left input unread; see floodSteps
+	readable        bool            // epoll has reported input since the socket was last found empty
+	urgent          bool            // the peer has sent TCP urgent data, at which a read stops early
+	expired         bool            // the read deadline has passed
+	parked          bool            // the reader waits for input
+	closed          bool            // set with mu and out.mu held
 
 	out output
 }

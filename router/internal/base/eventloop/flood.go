@@ -25,11 +25,11 @@ type floods struct {
 // flooding, and so must be read outside the event loop next. Called with mu held.
 func (c *Conn) floods(next Next) bool {
 	if next != Later {
-		c.streak = 0
+		c.backloggedSteps = 0
 		return false
 	}
-	c.streak = min(c.streak+1, floodSteps)
-	return c.streak == floodSteps && runtime.GOMAXPROCS(0) > 1
+	c.backloggedSteps = min(c.backloggedSteps+1, floodSteps)
+	return c.backloggedSteps == floodSteps && runtime.GOMAXPROCS(0) > 1
 }
 
 // add queues the flooding connection c to be read. It starts no additional goroutine for a single queued connection, because

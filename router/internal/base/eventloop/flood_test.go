@@ -46,7 +46,7 @@ func startFlooders(t *testing.T, n int) *flooders {
 	for range n {
 		r := &flooder{all: f}
 		f.readers = append(f.readers, r)
-		c := &Conn{loop: &f.loop, streak: floodSteps}
+		c := &Conn{loop: &f.loop, backloggedSteps: floodSteps}
 		c.Start(r, Later)
 	}
 	t.Cleanup(func() {

@@ -39,8 +39,8 @@ type Loop struct {
 	stalls   *atomic.Uint64
 	// quietPasses counts the consecutive passes of the event loop that served at most one connection. detachedConns counts
 	// the connections that wait for input in Go's poller instead of the loop. See solo.go.
-	calm, solos atomic.Int32
-	floods      floods
+	quietPasses, detachedConns atomic.Int32
+	floods                     floods
 
 	mu     sync.Mutex // locked after Conn.mu
 	conns  map[uint64]*Conn

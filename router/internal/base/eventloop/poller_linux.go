@@ -75,12 +75,12 @@ func (p *poller) add(fd int, id uint64) error {
 
 // detach stops watching a socket for input, and returns a duplicate of its descriptor in Go's poller. It returns nil if the
 // descriptor cannot be duplicated.
-func (p *poller) detach(fd int, id uint64) *solo {
+func (p *poller) detach(fd int, id uint64) *detachedSocket {
 	second, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
 		return nil
 	}
-	s := &solo{file: os.NewFile(uintptr(second), "socket")}
+	s := &detachedSocket{file: os.NewFile(uintptr(second), "socket")}
 	s.raw, _ = s.file.SyscallConn() // fails only for a nil file
 	_ = p.control(unix.EPOLL_CTL_MOD, fd, id, 0)
 	return s

@@ -15,13 +15,13 @@ type poller struct{}
 
 func newPoller() (*poller, error) { return nil, errors.ErrUnsupported }
 
-func (*poller) close()                   {}
-func (*poller) add(int, uint64) error    { return errors.ErrUnsupported }
-func (*poller) detach(int, uint64) *solo { return nil }
-func (*poller) attach(int, uint64)       {}
-func (*poller) remove(int)               {}
-func (*poller) wake()                    {}
-func (*poller) poll(bool) []event        { return nil }
+func (*poller) close()                             {}
+func (*poller) add(int, uint64) error              { return errors.ErrUnsupported }
+func (*poller) detach(int, uint64) *detachedSocket { return nil }
+func (*poller) attach(int, uint64)                 {}
+func (*poller) remove(int)                         {}
+func (*poller) wake()                              {}
+func (*poller) poll(bool) []event                  { return nil }
 
 func duplicate(*net.TCPConn) (int, error) { return 0, errors.ErrUnsupported }
 func closeSocket(int)                     {}

@@ -19,14 +19,14 @@ type schedule struct {
 	pass  *queue // the queue that the event loop's current pass serves; nil between passes
 	steps int    // calls of Reader.Step left in the event loop's current pass
 	began backlog.Moment
-	// share is the time allowed for the next pass over the connections with leftover input. It is 0 after such a pass.
-	share time.Duration
+	// busyPassTime is the time allowed for the next pass over the connections with leftover input. It is 0 after such a pass.
+	busyPassTime time.Duration
 
 	gatherUntil backlog.Moment // output may be held back until then; see mayGather
 }
 
-// gatherFor is how long output may be held back, so that a burst of input shares one write.
-const gatherFor = 150 * time.Microsecond
+// maxWriteDelay is how long output may be held back, so that a burst of input shares one write.
+const maxWriteDelay = 150 * time.Microsecond
 
 // leavingPerPass is how many connections that their peers have closed are served in one pass of the event loop.
 const leavingPerPass = 2
@@ -38,7 +38,7 @@ func (s *schedule) stepped(next Next, first bool, now backlog.Moment) {
 	case next != Later:
 		s.gatherUntil = 0
 	case first:
-		s.gatherUntil = now + backlog.Moment(gatherFor)
+		s.gatherUntil = now + backlog.Moment(maxWriteDelay)
 	}
 }
 
@@ -65,7 +65,7 @@ func (s *schedule) beginPass(now backlog.Moment) {
 		s.fresh.push(s.leaving.pop())
 	}
 	s.pass = &s.fresh
-	if s.busy.n > 0 && (s.share > 0 || s.fresh.n == 0) {
+	if s.busy.n > 0 && (s.busyPassTime > 0 || s.fresh.n == 0) {
 		s.pass = &s.busy
 	}
 	s.steps, s.began = s.pass.n, now
@@ -77,12 +77,12 @@ func (s *schedule) next(now backlog.Moment) *Conn {
 		return nil
 	}
 	took := time.Duration(now - s.began)
-	if s.steps > 0 && (s.pass == &s.fresh || took <= s.share) {
+	if s.steps > 0 && (s.pass == &s.fresh || took <= s.busyPassTime) {
 		s.steps--
 		return s.pass.pop()
 	}
-	if s.share = 0; s.pass == &s.fresh {
-		s.share = max(took, 1)
+	if s.busyPassTime = 0; s.pass == &s.fresh {
+		s.busyPassTime = max(took, 1)
 	}
 	s.pass, s.steps = nil, 0
 	return nil

@@ -62,7 +62,7 @@ func TestNewInputOvertakesClosedConnections(t *testing.T) {
 }
 
 func TestOutputWaitsOnlyForTheRestOfABurst(t *testing.T) {
-	const late = 1 + backlog.Moment(gatherFor)
+	const late = 1 + backlog.Moment(maxWriteDelay)
 	for _, c := range []struct {
 		what  string
 		steps []Next // each has output

@@ -10,20 +10,20 @@ import (
 // because each such message needs its own write however busy the loop is.
 
 const (
-	// calmPasses is the number of consecutive passes of the event loop that serve at most one connection, after which
+	// quietPassesToDetach is the number of consecutive passes of the event loop that serve at most one connection, after which
 	// connections may leave the loop and wait in Go's poller.
-	calmPasses = 64
-	// maxSolo is how many connections may wait in Go's poller instead of the loop. The others stay, so that the loop notices
+	quietPassesToDetach = 64
+	// maxDetached is how many connections may wait in Go's poller instead of the loop. The others stay, so that the loop notices
 	// when the load grows.
-	maxSolo = 4
-	// maxLarge is how many connections may wait in Go's poller before even a connection with large messages must stay in the
+	maxDetached = 4
+	// maxDetachedLarge is how many connections may wait in Go's poller before even a connection with large messages must stay in the
 	// event loop. Each connection outside the loop needs a second descriptor.
-	maxLarge = 64
+	maxDetachedLarge = 64
 )
 
-// solo holds a duplicate of a socket's descriptor, with which the connection's reader waits in Go's poller instead of the
+// detachedSocket holds a duplicate of a socket's descriptor, with which the connection's reader waits in Go's poller instead of the
 // event loop.
-type solo struct {
+type detachedSocket struct {
 	file  *os.File
 	raw   syscall.RawConn
 	large bool
@@ -33,9 +33,9 @@ type solo struct {
 // held.
 func (l *Loop) countPass() {
 	if l.fresh.n > 1 || l.busy.n > 0 {
-		l.calm.Store(0)
-	} else if l.calm.Load() < calmPasses {
-		l.calm.Add(1)
+		l.quietPasses.Store(0)
+	} else if l.quietPasses.Load() < quietPassesToDetach {
+		l.quietPasses.Add(1)
 	}
 }
 
@@ -45,14 +45,14 @@ func (c *Conn) BeginSolo(large bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	l := c.loop
-	if c.closed || c.expired || c.deadline != nil || !large && l.calm.Load() < calmPasses {
+	if c.closed || c.expired || c.deadline != nil || !large && l.quietPasses.Load() < quietPassesToDetach {
 		return false
 	}
-	if n := l.solos.Add(1); n <= maxSolo || large && n <= maxLarge {
+	if n := l.detachedConns.Add(1); n <= maxDetached || large && n <= maxDetachedLarge {
 		c.solo = l.poller.detach(c.fd, c.id)
 	}
 	if c.solo == nil {
-		l.solos.Add(-1)
+		l.detachedConns.Add(-1)
 		return false
 	}
 	c.solo.large = large
@@ -65,7 +65,7 @@ func (c *Conn) ReadSolo(read func(uintptr) bool) bool {
 	c.mu.Lock()
 	s := c.solo
 	c.mu.Unlock()
-	return s != nil && (s.large || c.loop.calm.Load() >= calmPasses) && s.raw.Read(read) == nil
+	return s != nil && (s.large || c.loop.quietPasses.Load() >= quietPassesToDetach) && s.raw.Read(read) == nil
 }
 
 // EndSolo reverts BeginSolo, so that the event loop watches the input again. Any goroutine may call it, but not from within
@@ -81,6 +81,6 @@ func (c *Conn) EndSolo() {
 	c.mu.Unlock()
 	if s != nil {
 		_ = s.file.Close() // ends ReadSolo
-		c.loop.solos.Add(-1)
+		c.loop.detachedConns.Add(-1)
 	}
 }

@@ -23,15 +23,15 @@ type Outbox struct {
 
 // realmWindow is the flow-control window of one realm on one link to another router. Its counters are running totals of the
 // events' estimated work (Header.Position).
-type flow struct {
+type realmWindow struct {
 	outbox *Outbox
 
 	mu        sync.Mutex
 	sent      uint64
 	confirmed uint64 // never above sent
-	// asked is the flow-control offset of the last event that the receiving router must confirm. It is less than
+	// confirmRequested is the flow-control offset of the last event that the receiving router must confirm. It is less than
 	// inlineWindow/4 behind sent.
-	asked uint64
+	confirmRequested uint64
 	// lastQueued is the flow-control offset of the last event that the receiving router was told to queue. Until that event
 	// is confirmed, all further events are queued too.
 	lastQueued uint64
@@ -51,12 +51,12 @@ type sender struct {
 	admitted chan struct{}
 }
 
-func (o *Outbox) flow(realm string) *flow {
+func (o *Outbox) flow(realm string) *realmWindow {
 	found, ok := o.realms.Load(realm)
 	if !ok {
-		found, _ = o.realms.LoadOrStore(realm, &flow{outbox: o})
+		found, _ = o.realms.LoadOrStore(realm, &realmWindow{outbox: o})
 	}
-	return found.(*flow)
+	return found.(*realmWindow)
 }
 
 // Send calls write with the flow-control header of an event. write must append the frame to the link without blocking.
@@ -77,7 +77,7 @@ func (o *Outbox) Send(from *Publisher, via *backlog.Via, realm string, cost Cost
 }
 
 // admits reports whether an event may be sent now.
-func (f *flow) admits(cost Cost) bool {
+func (f *realmWindow) admits(cost Cost) bool {
 	if f.outbox.closed.Load() {
 		return true
 	}
@@ -90,12 +90,12 @@ func (f *flow) admits(cost Cost) bool {
 	return !onlyLightOnes || f.needsQueue(cost)
 }
 
-func (f *flow) needsQueue(cost Cost) bool {
+func (f *realmWindow) needsQueue(cost Cost) bool {
 	return cost.heavy() || f.sent-f.confirmed >= inlineWindow
 }
 
 // add adds an event to the window and returns its header.
-func (f *flow) add(cost Cost) Header {
+func (f *realmWindow) add(cost Cost) Header {
 	heavy := f.needsQueue(cost)
 	f.sent += cost.units()
 	header := Header{Position: f.sent, Queued: heavy || f.confirmed < f.lastQueued}
@@ -105,17 +105,17 @@ func (f *flow) add(cost Cost) Header {
 	if header.Queued {
 		f.lastQueued = f.sent
 	} else {
-		header.Confirm = f.sent-f.asked >= inlineWindow/4
+		header.Confirm = f.sent-f.confirmRequested >= inlineWindow/4
 	}
 	if header.Queued || header.Confirm {
-		f.asked = f.sent
+		f.confirmRequested = f.sent
 	}
 	return header
 }
 
 // awaitAdmission waits behind earlier publishers until the window has room for an event, but at most for windowWait. Called
 // with mu held, which it releases meanwhile.
-func (f *flow) awaitAdmission(via *backlog.Via, cost Cost) {
+func (f *realmWindow) awaitAdmission(via *backlog.Via, cost Cost) {
 	s := &sender{cost: cost, admitted: make(chan struct{})}
 	f.waiting = append(f.waiting, s)
 	f.mu.Unlock()
@@ -136,7 +136,7 @@ func (f *flow) awaitAdmission(via *backlog.Via, cost Cost) {
 
 // advance admits the waiting publishers that now fit into the window, and wakes the goroutines that wait for a confirmation.
 // Called with mu held.
-func (f *flow) advance() {
+func (f *realmWindow) advance() {
 	for len(f.waiting) > 0 && f.admits(f.waiting[0].cost) {
 		s := f.waiting[0]
 		f.waiting = f.waiting[1:]
@@ -155,7 +155,7 @@ func (o *Outbox) Confirm(realm string, position uint64) {
 	if !ok {
 		return
 	}
-	f := found.(*flow)
+	f := found.(*realmWindow)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.confirmed = max(f.confirmed, min(position, f.sent))
@@ -169,7 +169,7 @@ func (o *Outbox) Forget(realm string) { o.realms.Delete(realm) }
 func (o *Outbox) Close() {
 	o.closed.Store(true)
 	for _, found := range o.realms.Range {
-		f := found.(*flow)
+		f := found.(*realmWindow)
 		f.mu.Lock()
 		f.advance()
 		f.mu.Unlock()
@@ -187,7 +187,7 @@ func (o *Outbox) AwaitQueued(ctx context.Context, realm string) {
 }
 
 // await waits until the other router has confirmed the events up to position, the link is closed or ctx ends.
-func (f *flow) await(ctx context.Context, position uint64) {
+func (f *realmWindow) await(ctx context.Context, position uint64) {
 	for advanced := f.pending(position); advanced != nil; advanced = f.pending(position) {
 		select {
 		case <-advanced:
@@ -199,7 +199,7 @@ func (f *flow) await(ctx context.Context, position uint64) {
 
 // pending returns a channel that is closed at the next confirmation. It returns nil if position is already confirmed or the
 // link is closed.
-func (f *flow) pending(position uint64) <-chan struct{} {
+func (f *realmWindow) pending(position uint64) <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.confirmed >= position || f.outbox.closed.Load() {

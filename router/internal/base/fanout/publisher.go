@@ -65,17 +65,17 @@ type Publisher struct {
 	nextWait time.Time
 	// lastSlow is when the publisher last finished an event that had a slow subscriber.
 	lastSlow time.Time
-	// occasional is the publication id of the last event that came more than SubscriberWait after the previous event with a
+	// lastIsolatedEvent is the publication id of the last event that came more than SubscriberWait after the previous event with a
 	// slow subscriber. Such a rare event may skip the wait for slow subscribers.
-	occasional uint64
+	lastIsolatedEvent uint64
 }
 
 type queuedEvent struct {
-	flow     *flow
+	flow     *realmWindow
 	position uint64
 }
 
-func (p *Publisher) noteQueued(f *flow, position uint64) {
+func (p *Publisher) noteQueued(f *realmWindow, position uint64) {
 	for i := range p.queued {
 		if p.queued[i].flow == f {
 			p.queued[i].position = position
@@ -119,10 +119,10 @@ func (p *Publisher) HasQueued() bool { return p != nil && len(p.queued) > 0 }
 func (p *Publisher) WaitForSlow(publication uint64, size int, allowance *Allowance, wait func()) {
 	began := time.Now()
 	if began.Sub(p.lastSlow) > SubscriberWait {
-		p.occasional = publication
+		p.lastIsolatedEvent = publication
 	}
 	defer func() { p.lastSlow = time.Now() }()
-	if p.occasional == publication && allowance.take(size) {
+	if p.lastIsolatedEvent == publication && allowance.take(size) {
 		return
 	}
 	if !p.KeptUp {

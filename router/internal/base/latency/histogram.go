@@ -14,9 +14,9 @@ const (
 	perOctave = 1 << Schema
 	// The buckets range from 2^lowest to 2^highest seconds, which is from 61 µs to 4.5 hours.
 	lowest, highest = -14, 14
-	// line is the number of buckets that are allocated together. They fill one cache line.
-	line  = 8
-	lines = (highest - lowest) * perOctave / line
+	// bucketsPerBlock is the number of buckets that are allocated together. They fill one cache line.
+	bucketsPerBlock = 8
+	blockCount      = (highest - lowest) * perOctave / bucketsPerBlock
 )
 
 // ZeroThreshold is the largest duration, in seconds, that is counted as zero.
@@ -39,7 +39,7 @@ type Histogram struct {
 	// seconds is the sum of all durations, as the bits of a float64. A sum in nanoseconds would overflow after 107 days with
 	// 1,000 calls that are always open.
 	seconds atomic.Uint64
-	buckets [lines]atomic.Pointer[[line]atomic.Uint64]
+	buckets [blockCount]atomic.Pointer[[bucketsPerBlock]atomic.Uint64]
 }
 
 // Observe counts a duration.
@@ -54,12 +54,12 @@ func (h *Histogram) Observe(d time.Duration) {
 	}
 	h.addSeconds(seconds)
 	at := bucketIndex(seconds)
-	some := h.buckets[at/line].Load()
+	some := h.buckets[at/bucketsPerBlock].Load()
 	if some == nil {
-		h.buckets[at/line].CompareAndSwap(nil, new([line]atomic.Uint64))
-		some = h.buckets[at/line].Load()
+		h.buckets[at/bucketsPerBlock].CompareAndSwap(nil, new([bucketsPerBlock]atomic.Uint64))
+		some = h.buckets[at/bucketsPerBlock].Load()
 	}
-	some[at%line].Add(1)
+	some[at%bucketsPerBlock].Add(1)
 }
 
 func (h *Histogram) addSeconds(seconds float64) {
@@ -80,7 +80,7 @@ func bucketIndex(seconds float64) int {
 			at++
 		}
 	}
-	return min(at, lines*line-1)
+	return min(at, blockCount*bucketsPerBlock-1)
 }
 
 // Counts are the totals of one or more histograms.
@@ -109,7 +109,7 @@ func (h *Histogram) AddTo(c *Counts) {
 				if c.Buckets == nil {
 					c.Buckets = map[int]int64{}
 				}
-				c.Buckets[lowest*perOctave+i*line+j+1] += int64(n)
+				c.Buckets[lowest*perOctave+i*bucketsPerBlock+j+1] += int64(n)
 				c.Count += n
 			}
 		}

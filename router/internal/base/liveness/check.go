@@ -36,22 +36,22 @@ const (
 // check holds the state of the periodic liveness checks of one callee. It belongs to the Monitor's goroutine.
 type check struct {
 	*Watch
-	last       time.Time // when run was last called
-	limits     Limits
-	limitsAge  time.Duration
-	ackTracker acks
-	received   uint32        // TCPState.Received of the previous sample
-	idle       time.Duration // time without data to acknowledge, for a callee whose open calls could go to another callee
-	probes     time.Duration // the current interval of TCP keep-alive; 0 for the default
-	pinged     bool
-	quiet      time.Duration // time since the ping if pinged, and otherwise since the last input
+	last              time.Time // when run was last called
+	limits            Limits
+	limitsAge         time.Duration
+	ackTracker        acks
+	received          uint32        // TCPState.Received of the previous sample
+	idle              time.Duration // time without data to acknowledge, for a callee whose open calls could go to another callee
+	keepAliveInterval time.Duration // the current interval of TCP keep-alive; 0 for the default
+	pinged            bool
+	quiet             time.Duration // time since the ping if pinged, and otherwise since the last input
 	// sinceInput is the time since the last input, even for a callee that is never pinged.
 	sinceInput time.Duration
 	// sinceSample is the time since the last sample of the TCP state.
 	sinceSample time.Duration
-	// settled is true if the callee has limits, and the last sample showed no unanswered output, call, ping or probe.
-	settled   bool
-	suspicion suspectState
+	// nothingUnanswered is true if the callee has limits, and the last sample showed no unanswered output, call, ping or probe.
+	nothingUnanswered bool
+	suspicion         suspectState
 	// unreachable is true if the callee was last reported as unreachable.
 	unreachable bool
 }
@@ -103,8 +103,8 @@ func (c *check) run(elapsed time.Duration) bool {
 		return false
 	}
 	suspected := c.suspicion.level != NoDoubt
-	c.settled = c.limits != (Limits{}) && !suspected && !unacknowledged && !c.pinged && !c.ackTracker.waiting && !c.callee.Working()
-	return pending || replaceable || suspected || c.ackTracker.unreachable || c.limits != (Limits{}) || c.probes != 0 ||
+	c.nothingUnanswered = c.limits != (Limits{}) && !suspected && !unacknowledged && !c.pinged && !c.ackTracker.waiting && !c.callee.Working()
+	return pending || replaceable || suspected || c.ackTracker.unreachable || c.limits != (Limits{}) || c.keepAliveInterval != 0 ||
 		!c.state.CompareAndSwap(checked, resting)
 }
 
@@ -119,7 +119,7 @@ func (c *check) setUnreachable(unreachable bool) {
 // last sample and no ping is due. That saves most system calls for a callee that only renews its lease. A callee with only
 // Limits.Probed is sampled less often, since its unanswered probes may be noticed a little later.
 func (c *check) needsNoSample() bool {
-	if !c.settled || c.state.Load() != checked {
+	if !c.nothingUnanswered || c.state.Load() != checked {
 		return false
 	}
 	if c.limits == (Limits{Probed: true}) && c.sinceSample < idleSampleEvery {
@@ -164,8 +164,8 @@ func (c *check) idleProbes() time.Duration {
 func (c *check) probeEvery(interval time.Duration) {
 	// Do not restore the default keep-alive while probes are unanswered. With the default probe count, the kernel would
 	// close a connection that has just missed many probes.
-	if interval != c.probes && (interval != 0 || !c.ackTracker.waiting) {
-		c.probes = interval
+	if interval != c.keepAliveInterval && (interval != 0 || !c.ackTracker.waiting) {
+		c.keepAliveInterval = interval
 		c.conn.ProbeEvery(interval)
 	}
 }

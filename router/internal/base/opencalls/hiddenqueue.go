@@ -11,8 +11,8 @@ const (
 	// minTimeoutsBehind is how many calls made after the answered calls must time out to indicate a queue. Each timeout
 	// among the answered calls requires that many more.
 	minTimeoutsBehind = 8
-	// holdFor is how long retries stay limited after the procedure's internal queue is estimated to be empty.
-	holdFor = 15 * time.Second
+	// retryLimitDuration is how long retries stay limited after the procedure's internal queue is estimated to be empty.
+	retryLimitDuration = 15 * time.Second
 )
 
 // hiddenQueue detects that a procedure queues calls internally behind a cache. It then limits the open retries, which are
@@ -57,11 +57,11 @@ type answerRun struct {
 	// answered.
 	firstTook, newestTook time.Duration
 	// numberSum is the sum of the answered calls' sequence numbers, from which their mean is computed.
-	numbers uint64
+	numberSum uint64
 	// earlierTimeouts counts the timed-out calls whose sequence number is below the mean of the answered calls. Such
 	// timeouts are rare if the procedure works through a queue in order. laterTimeouts counts the timed-out calls that were
 	// made no earlier than the newest answered call. It is reset when a newer call is answered.
-	among, behind int
+	earlierTimeouts, laterTimeouts int
 }
 
 func (a *answerRun) add(r *request, now time.Time) {
@@ -73,20 +73,20 @@ func (a *answerRun) add(r *request, now time.Time) {
 	}
 	a.last = now
 	a.answers++
-	a.numbers += r.number
+	a.numberSum += r.number
 	if !r.began.Before(a.newest) {
 		a.newest = r.began
 		a.newestTook = took
-		a.behind = 0
+		a.laterTimeouts = 0
 	}
 }
 
 func (a *answerRun) addTimeout(r *request) {
 	switch {
-	case r.number*uint64(a.answers) < a.numbers:
-		a.among++
+	case r.number*uint64(a.answers) < a.numberSum:
+		a.earlierTimeouts++
 	case !r.began.Before(a.newest):
-		a.behind++
+		a.laterTimeouts++
 	}
 }
 
@@ -94,7 +94,7 @@ func (a *answerRun) addTimeout(r *request) {
 // time out.
 func (a *answerRun) showsQueue(now time.Time) bool {
 	grewLate := a.newestTook > lateLatency && a.newestTook > a.firstTook+a.firstTook/2
-	return grewLate && a.behind >= minTimeoutsBehind*(1+a.among) && a.among <= a.answers && now.Sub(a.last) <= holdFor
+	return grewLate && a.laterTimeouts >= minTimeoutsBehind*(1+a.earlierTimeouts) && a.earlierTimeouts <= a.answers && now.Sub(a.last) <= retryLimitDuration
 }
 
 // admitsRetry reports whether a further retry may be opened.
@@ -116,7 +116,7 @@ func (q *hiddenQueue) answered(r *request, now time.Time) {
 	}
 	q.lastAnswer = now
 	if took >= uncachedLatency { // the procedure has finished the calls that had timed out
-		q.until = now.Add(holdFor)
+		q.until = now.Add(retryLimitDuration)
 	}
 	// Raise the limit as far as q.pace allows. Beyond that, raise it only for timely uncached answers, which show that the
 	// workers have become faster.
@@ -144,6 +144,6 @@ func (q *hiddenQueue) timedOut(r *request, now time.Time) {
 		q.limit = 1
 		q.found = now
 		q.busyUntil = now
-		q.until = now.Add(holdFor + 2*time.Duration(q.run.behind)*q.pace)
+		q.until = now.Add(retryLimitDuration + 2*time.Duration(q.run.laterTimeouts)*q.pace)
 	}
 }

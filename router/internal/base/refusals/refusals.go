@@ -33,9 +33,9 @@ const (
 	causeKey = "cause"
 )
 
-// marked holds the keyword arguments {Mark: true} in MessagePack, which state that a call was not executed. It is never
+// notExecutedKwargs holds the keyword arguments {Mark: true} in MessagePack, which state that a call was not executed. It is never
 // modified.
-var marked = wamp.MustDict(wamp.MessagePack, map[string]any{Mark: true}).Raw
+var notExecutedKwargs = wamp.MustDict(wamp.MessagePack, map[string]any{Mark: true}).Raw
 
 // HasURI reports whether uri is one of the error URIs with which routers refuse calls.
 func HasURI(uri string) bool {
@@ -48,7 +48,7 @@ func Payload(uri, text string) wamp.Payload {
 	list := msgp.AppendArrayHeader(make([]byte, 0, 1+msgp.StringPrefixSize+len(text)), 1)
 	payload := wamp.Payload{Format: wamp.MessagePack, Args: msgp.AppendString(list, strings.ToValidUTF8(text, "\uFFFD"))}
 	if HasURI(uri) {
-		payload.Kwargs = marked
+		payload.Kwargs = notExecutedKwargs
 	}
 	return payload
 }

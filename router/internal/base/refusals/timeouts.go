@@ -6,7 +6,7 @@ import "github.com/wamp-operator/wamp-operator/router/wamp"
 // argument [Mark], which states that the call was not executed.
 func TimedOut(text string) wamp.Payload {
 	payload := Payload(wamp.ErrTimeout, text)
-	payload.Kwargs = marked
+	payload.Kwargs = notExecutedKwargs
 	return payload
 }
 

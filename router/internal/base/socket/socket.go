@@ -18,7 +18,7 @@ type Socket struct {
 	raw   syscall.RawConn // if nil, the methods of conn are used
 	read  transfer
 	write transfer
-	tls   *sealer // nil unless conn is a tls.Conn on top of the result of BelowTLS
+	tls   *tlsWriter // nil unless conn is a tls.Conn on top of the result of BelowTLS
 
 	// BeforeWait, when set, is called by Read before it waits because no data has arrived. Only
 	// unencrypted sockets that are Direct call it.
@@ -44,7 +44,7 @@ func New(conn net.Conn) *Socket {
 	case *net.UnixConn:
 		s.raw, _ = direct(c)
 	case *tls.Conn:
-		s.tls = newSealer(c)
+		s.tls = newTLSWriter(c)
 	}
 	if s.raw != nil {
 		s.read.call, s.write.call = s.receive, s.write.send

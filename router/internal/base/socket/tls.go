@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// sealAtOnce is how many bytes are encrypted for one system call: four full TLS records.
-	sealAtOnce = 64 << 10
+	// encryptChunk is how many bytes are encrypted for one system call: four full TLS records.
+	encryptChunk = 64 << 10
 	// maxPending limits the bytes of TLS records that the kernel has not accepted yet. A Socket encrypts no more data while
 	// records are pending, but crypto/tls answers some messages by itself, whether or not the peer reads.
-	maxPending = 2 * sealAtOnce
+	maxPending = 2 * encryptChunk
 )
 
 var errPending = errors.New("too many TLS records are pending")
@@ -99,48 +99,48 @@ func (c *recordConn) dropLocked(written int) {
 	c.pending = c.pending[:left]
 }
 
-// sealer makes non-blocking writes to a TLS connection. It reports bytes as written only when the kernel has accepted their
+// tlsWriter makes non-blocking writes to a TLS connection. It reports bytes as written only when the kernel has accepted their
 // records. So a caller sees an ordinary partial write, and its limits and stall detection cover the pending records too.
-type sealer struct {
+type tlsWriter struct {
 	conn    *tls.Conn
 	records *recordConn
-	// sealed is the number of bytes that are encrypted and not yet reported as written. The next write begins with them.
-	sealed int
+	// encrypted is the number of bytes that are encrypted and not yet reported as written. The next write begins with them.
+	encrypted int
 }
 
-// newSealer returns a non-blocking writer for conn, or nil if conn was not created on top of BelowTLS.
-func newSealer(conn *tls.Conn) *sealer {
+// newTLSWriter returns a non-blocking writer for conn, or nil if conn was not created on top of BelowTLS.
+func newTLSWriter(conn *tls.Conn) *tlsWriter {
 	records, ok := conn.NetConn().(*recordConn)
 	if !ok {
 		return nil
 	}
-	return &sealer{conn: conn, records: records}
+	return &tlsWriter{conn: conn, records: records}
 }
 
 // tryWrite writes until the socket is full or broken. It returns only the errors of tls.Conn.Write.
-func (s *sealer) tryWrite(b []byte) (int, error) {
+func (s *tlsWriter) tryWrite(b []byte) (int, error) {
 	written := 0
 	for written < len(b) {
-		if s.sealed == 0 {
+		if s.encrypted == 0 {
 			s.records.gather()
-			n, err := s.conn.Write(b[written:min(written+sealAtOnce, len(b))])
+			n, err := s.conn.Write(b[written:min(written+encryptChunk, len(b))])
 			if err != nil {
 				return written, err
 			}
-			s.sealed = n
+			s.encrypted = n
 		}
 		if !s.records.tryFlush() {
 			break
 		}
-		n := min(s.sealed, len(b)-written)
-		s.sealed -= n
+		n := min(s.encrypted, len(b)-written)
+		s.encrypted -= n
 		written += n
 	}
 	return written, nil
 }
 
 // write writes all of b, and waits if it has to.
-func (s *sealer) write(b []byte) (int, error) {
+func (s *tlsWriter) write(b []byte) (int, error) {
 	written := 0
 	for {
 		n, err := s.tryWrite(b[written:])

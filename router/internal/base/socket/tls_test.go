@@ -106,7 +106,7 @@ func TestPendingRecordsAreBounded(t *testing.T) {
 	overTLS(t, func(t *testing.T, s *Socket, _ *tls.Conn) {
 		fill(t, s)
 		records := s.tls.records
-		if n := len(records.pending); n > sealAtOnce+sealAtOnce/50 {
+		if n := len(records.pending); n > encryptChunk+encryptChunk/50 {
 			t.Errorf("%d bytes are pending, more than the records of one write", n)
 		}
 		var err error

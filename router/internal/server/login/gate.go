@@ -46,8 +46,8 @@ type Gate struct {
 	failedLogins *failedLogins
 	// authenticators bounds the open calls to dynamic authenticators.
 	authenticators opencalls.Limits
-	// undecided rate-limits the log lines about credentials that the router could not check.
-	undecided loglimit.Limit
+	// uncheckedLogLimit rate-limits the log lines about credentials that the router could not check.
+	uncheckedLogLimit loglimit.Limit
 	// invalidInstances rate-limits the log lines about invalid instance names.
 	invalidInstances loglimit.Limit
 	// invalidCookies remembers the session cookies for which an invalid value was already logged.
@@ -170,7 +170,7 @@ func (g *Gate) refuse(realm string, err error) *session.Refusal {
 		refused = &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the router cannot check the credentials at the moment", Cause: err}
 	}
 	if refused.Cause != nil {
-		g.undecided.Warn(g.Log.Logger, "cannot decide on an authentication", "realm", realm, "error", refused.Cause)
+		g.uncheckedLogLimit.Warn(g.Log.Logger, "cannot decide on an authentication", "realm", realm, "error", refused.Cause)
 	}
 	return &session.Refusal{URI: refused.URI, Message: refused.Message, Args: refused.Args, Kwargs: refused.Kwargs, Temporary: refused.Temporary, Logged: true}
 }

@@ -14,7 +14,7 @@ func (c *counts) add(h *handler) {
 func (r *Set) Answered() (results, failures uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	sum := r.past
+	sum := r.closedSessionCalls
 	for _, h := range r.handlers {
 		sum.add(h)
 	}

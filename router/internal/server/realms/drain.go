@@ -12,9 +12,9 @@ const (
 	// minWave is the smallest batch of sessions that are told to reconnect together, so that a router with few sessions
 	// drains quickly.
 	minWave = 16
-	// quickWaves is the most batches over which a drain spreads the sessions with jobs or open calls, which may need the
+	// maxWavesForBusySessions is the most batches over which a drain spreads the sessions with jobs or open calls, which may need the
 	// whole drain timeout.
-	quickWaves = 10
+	maxWavesForBusySessions = 10
 	// pollEvery is how often the router checks whether a session that it wants to close still has open calls.
 	pollEvery = 5 * time.Millisecond
 )
@@ -32,12 +32,12 @@ func (r *Set) SendAway(ctx context.Context) {
 			idle = append(idle, h)
 		}
 	}
-	waves := quickWaves
+	waves := maxWavesForBusySessions
 	if deadline, ok := ctx.Deadline(); ok {
 		waves = max(waves, int(time.Until(deadline)/2/waveEvery))
 	}
 	var both sync.WaitGroup
-	both.Go(func() { sendInWaves(ctx, working, quickWaves, (*handler).goAway) })
+	both.Go(func() { sendInWaves(ctx, working, maxWavesForBusySessions, (*handler).goAway) })
 	sendInWaves(ctx, idle, waves, (*handler).goAway)
 	both.Wait()
 }

@@ -51,7 +51,7 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	case !rules.StillAdmits(identity): // the realm's credentials have changed during the log-in
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "these credentials are no longer accepted"}
 	}
-	replaces := succeeds != nil && succeeds.first && !in.moves.succeeded[succeeds.predecessor]
+	replaces := succeeds != nil && succeeds.first && !in.moves.replacedSessions[succeeds.predecessor]
 	if refused := r.checkSessionCap(in, replaces); refused != nil {
 		return nil, refused
 	}
@@ -71,10 +71,10 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 		h.succession = succeeds
 	}
 	if replaces {
-		if in.moves.succeeded == nil {
-			in.moves.succeeded = map[wamp.ID]bool{}
+		if in.moves.replacedSessions == nil {
+			in.moves.replacedSessions = map[wamp.ID]bool{}
 		}
-		in.moves.succeeded[succeeds.predecessor] = true
+		in.moves.replacedSessions[succeeds.predecessor] = true
 	}
 	h.expiry = newExpiry(&s.Identity)
 	r.handlers[s.ID] = h
@@ -126,7 +126,7 @@ func (r *Set) leave(h *handler) {
 			delete(r.perPrincipal, key)
 		}
 	}
-	r.past.add(h)
+	r.closedSessionCalls.add(h)
 }
 
 // newSessionID returns id or, if id is taken at this router, a free random ID. Other routers are not asked: IDs have 53

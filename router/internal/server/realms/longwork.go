@@ -44,7 +44,7 @@ func (h *handler) newLeavingCallee(s departure.Session, deadline time.Time) *lea
 
 // classifyInvocations finds the open invocations that must not delay closing the session, and stores them in l.ending and
 // l.endless. It starts a handover to a standby if a long invocation has duringHandover: Overlap.
-func (l *leavingCallee) review() {
+func (l *leavingCallee) classifyInvocations() {
 	h := l.handler
 	work := h.dealer.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Time{})
 	if work.OverlapsLong && !l.handsOver {
@@ -80,7 +80,7 @@ func (l *leavingCallee) Open() (calls, invocations int) {
 		return calls, 0
 	}
 	forgotten := l.handler.dealer.ForgetOldCalls() // after Open, so that an invocation that ends in between still counts as open
-	l.review()
+	l.classifyInvocations()
 	return calls, max(invocations-forgotten-len(l.ending)-len(l.endless), 0)
 }
 

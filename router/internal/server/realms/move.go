@@ -55,12 +55,12 @@ type moveState struct {
 type mover struct {
 	departure.Session
 	handler *handler
-	// noticeAt is the earliest time at which the client is asked to move, and lastStart the latest time at which a move may
+	// notifyAt is the earliest time at which the client is asked to move, and lastStart the latest time at which a move may
 	// begin. A later move would release held calls that the drain's deadline then cuts off.
-	noticeAt, lastStart time.Time
+	notifyAt, lastStart time.Time
 
-	state     *moveState // nil until the client is asked to move
-	noticedAt time.Time
+	state      *moveState // nil until the client is asked to move
+	notifiedAt time.Time
 	// ready is true if the last call of Open found that the client's move to another router can begin. Open then reports no
 	// open calls.
 	ready bool
@@ -71,18 +71,18 @@ type mover struct {
 func (h *handler) newMover(s departure.Session, deadline time.Time) *mover {
 	m := &mover{Session: s, handler: h}
 	if h.supportsMoves && h.set.Refusing.Load() && !h.realm.moves.disabled.Load() {
-		m.noticeAt = time.Now().Add(noticeAfter)
+		m.notifyAt = time.Now().Add(noticeAfter)
 		m.lastStart = deadline.Add(-departure.LastAttempt)
 	}
 	return m
 }
 
-// Open implements departure.Session. It also asks the client to move if calls are still open at noticeAt.
+// Open implements departure.Session. It also asks the client to move if calls are still open at notifyAt.
 func (m *mover) Open() (calls, invocations int) {
 	calls, invocations = m.Session.Open()
 	now := time.Now()
 	m.ready = false
-	if calls+invocations == 0 || now.Before(m.noticeAt) || !now.Before(m.lastStart) {
+	if calls+invocations == 0 || now.Before(m.notifyAt) || !now.Before(m.lastStart) {
 		return calls, invocations
 	}
 	overlapping := len(m.overlapping()) // after Open, so that an invocation that ends in between still counts as open
@@ -108,7 +108,7 @@ func (m *mover) Open() (calls, invocations int) {
 // A queued call delays the move to another router, unless the client repeats refused calls in order. The call might be
 // refused at the deadline, and then be repeated after the new session's calls. There is an exception for a call that
 // spec.queue times out while a move can still begin, because the caller of an overloaded service always has such calls; see
-// endWaits.
+// flushQueuedCalls.
 func (m *mover) canMove() bool {
 	if m.state == nil || m.state.prepare.Load() == 0 || !time.Now().Before(m.lastStart) {
 		return false
@@ -156,7 +156,7 @@ func (m *mover) Workloads() map[wamp.ID]departure.Workload {
 
 // Hold implements departure.Session.
 func (m *mover) Hold(held bool) {
-	if held && time.Since(m.noticedAt) < successorWait && m.state.prepare.Load() == 0 {
+	if held && time.Since(m.notifiedAt) < successorWait && m.state.prepare.Load() == 0 {
 		calls, _ := m.Session.Open()
 		held = calls == 0 || !time.Now().Before(m.lastStart)
 	}
@@ -168,7 +168,7 @@ func (m *mover) notify(now time.Time) {
 	if !m.handler.move.CompareAndSwap(nil, m.state) { // the token's expiry is closing the session concurrently
 		return
 	}
-	m.noticedAt = now
+	m.notifiedAt = now
 	m.Session.Hold(false)
 	s := m.handler.session
 	details := wamp.MustDict(s.Format(), map[string]any{"topic": move.NoticeTopic})
@@ -185,7 +185,7 @@ func (m *mover) complete(ctx context.Context, deadline time.Time) {
 	h.withdraw()
 	m.Session.Hold(false)
 	m.state.prepared.Store(true)
-	h.answerStep(wamp.ID(m.state.prepare.Load()))
+	h.answerMoveCall(wamp.ID(m.state.prepare.Load()))
 	select {
 	case <-m.state.done:
 	case <-time.After(lastStepWait):
@@ -203,7 +203,7 @@ func (h *handler) handleMove(state *moveState, m *wamp.Message) bool {
 	case isCall && state.begun:
 		h.dealer.HandBackCall(m, movedText)
 	case isCall && move.IsProcedure(m.URI):
-		h.takeStep(state, m)
+		h.handleMoveCall(state, m)
 	case state.begun && m.Type == wamp.Publish:
 		if acknowledge, _ := m.Dict.Bool("acknowledge"); acknowledge {
 			h.session.Refuse(m.Type, m.Request, wamp.ErrUnavailable, movedText)
@@ -216,13 +216,13 @@ func (h *handler) handleMove(state *moveState, m *wamp.Message) bool {
 	return true
 }
 
-func (h *handler) takeStep(state *moveState, m *wamp.Message) {
+func (h *handler) handleMoveCall(state *moveState, m *wamp.Message) {
 	switch {
 	case m.URI == move.PrepareProcedure && state.prepare.CompareAndSwap(0, uint64(m.Request)):
 	case m.URI == move.Procedure && state.prepared.Load():
 		state.begun = true
 		endOffer := h.moveOut()
-		h.answerStep(m.Request)
+		h.answerMoveCall(m.Request)
 		go func() {
 			endOffer()
 			close(state.done)
@@ -242,7 +242,7 @@ func (h *handler) moveOut() (endOffer func()) {
 	if h.session.Has(session.CallerOrderedRepeats) {
 		handedBack = h.handBackCalls()
 	} else {
-		h.endWaits()
+		h.flushQueuedCalls()
 	}
 	ctx, cancel := context.WithTimeout(h.session.Context(), otherRoutersWait)
 	defer cancel()
@@ -262,10 +262,10 @@ func (h *handler) moveOut() (endOffer func()) {
 	return endOffer
 }
 
-// endWaits waits up to waitingCallsWait for the session's queued calls to reach a callee. It then refuses the remaining
+// flushQueuedCalls waits up to waitingCallsWait for the session's queued calls to reach a callee. It then refuses the remaining
 // calls whose wait spec.queue limits, since they would arrive after on_leave (P7 in docs/guarantees.md). A longer wait would
 // hold up all other requests of the client.
-func (h *handler) endWaits() {
+func (h *handler) flushQueuedCalls() {
 	ctx, cancel := context.WithTimeout(h.session.Context(), waitingCallsWait)
 	defer cancel()
 	poll(ctx, func() bool { return !h.dealer.CallsWait() })
@@ -297,7 +297,7 @@ func (h *handler) awaitOnLeave(ctx context.Context) {
 	}
 }
 
-func (h *handler) answerStep(request wamp.ID) {
+func (h *handler) answerMoveCall(request wamp.ID) {
 	if h.session.Open() {
 		_ = h.session.Send(&wamp.Message{Type: wamp.Result, Request: request}) // it fails only if the connection has ended
 	}

@@ -46,11 +46,11 @@ type Realm struct {
 	Access atomic.Pointer[auth.Realm]
 	// history holds the current rules of the event history. Only the goroutine that applies configuration changes uses it.
 	history []broker.HistoryRule
-	// clearTopics is the set of topics whose events invalidate the cached answers of the authorizers in this realm. Only the
+	// invalidationTopics is the set of topics whose events invalidate the cached answers of the authorizers in this realm. Only the
 	// goroutine that applies documents uses it.
-	clearTopics map[string]bool
-	reviews     reviews
-	moves       moves
+	invalidationTopics map[string]bool
+	accessRechecks     accessRechecker
+	moves              moves
 }
 
 // Config holds the settings and dependencies of a Set.
@@ -96,11 +96,11 @@ type Set struct {
 	// services indexes the WampServices that the router serves.
 	services atomic.Pointer[services.Index]
 
-	mu           sync.Mutex
-	handlers     map[wamp.ID]*handler
-	perPrincipal map[principalKey]int // the number of each principal's sessions at this router, except anonymous ones
-	sessionCaps  map[string]int       // maps a realm's name to its limit of sessions; see applyCaps
-	past         counts               // the calls of sessions that have ended
+	mu                 sync.Mutex
+	handlers           map[wamp.ID]*handler
+	perPrincipal       map[principalKey]int // the number of each principal's sessions at this router, except anonymous ones
+	sessionCaps        map[string]int       // maps a realm's name to its limit of sessions; see applyCaps
+	closedSessionCalls counts               // the calls of sessions that have ended
 	// closing is the number of sessions that have ended while their connections are still open.
 	closing atomic.Int64
 	// refusedSessions counts the sessions that were refused by sessionsPerPrincipal or realmLimits.

@@ -88,7 +88,7 @@ func firstText(p wamp.Payload) (string, bool) {
 // authorizeAgain asks the authorizer again about all access that it had allowed the session, and revokes the subscriptions
 // and registrations that are no longer allowed. It reports whether the authorizer answered every call.
 func (h *handler) authorizeAgain(streams []access.Grant) bool {
-	round := newReviewRound()
+	round := newAccessRecheckRound()
 	round.reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
 	round.reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
 	round.reconsider(h.session, streams, func(access.Request) {})

@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	// reviewEvery is the shortest time between two rechecks of a realm's existing access. A recheck asks the authorizers
+	// accessRecheckInterval is the shortest time between two rechecks of a realm's existing access. A recheck asks the authorizers
 	// again about each subscription or registration whose cached answer is outdated.
-	reviewEvery = 250 * time.Millisecond
-	// reviewFor is how long the router keeps looking for outdated authorizer answers after a change of access. A request
+	accessRecheckInterval = 250 * time.Millisecond
+	// accessRecheckDuration is how long the router keeps looking for outdated authorizer answers after a change of access. A request
 	// that was waiting for its authorizer during the change takes effect later, with an outdated answer.
-	reviewFor = 2 * access.Timeout
-	// reviewConcurrency is the most authorizer calls that run at a time while existing subscriptions and registrations are
+	accessRecheckDuration = 2 * access.Timeout
+	// accessRecheckConcurrency is the most authorizer calls that run at a time while existing subscriptions and registrations are
 	// authorized again.
-	reviewConcurrency = 32
+	accessRecheckConcurrency = 32
 )
 
 // watchAuthorizers makes the brokers watch the topics whose events invalidate cached authorizer answers. It also starts to
@@ -36,64 +36,64 @@ func (r *Set) watchAuthorizers(rules map[string]*auth.Realm) {
 				topics[by.Realm], users[by.Realm] = map[string]bool{}, map[*Realm]bool{}
 			}
 			topics[by.Realm][by.ClearTopic()], users[by.Realm][user] = true, true
-			r.startReviews(user)
+			r.startAccessRechecks(user)
 		}
 	}
 	for found := range r.All {
-		if !maps.Equal(found.clearTopics, topics[found.Name]) { // earlier events on newly watched topics were missed
-			found.clearTopics = topics[found.Name]
+		if !maps.Equal(found.invalidationTopics, topics[found.Name]) { // earlier events on newly watched topics were missed
+			found.invalidationTopics = topics[found.Name]
 			r.Authorizers.Clear(found.Name)
 		}
 		found.Broker.Watch(topics[found.Name], func() {
 			r.Authorizers.Clear(found.Name)
 			for user := range users[found.Name] {
-				r.startReviews(user)
+				r.startAccessRechecks(user)
 			}
 		})
 	}
 }
 
-// reviews is the state of the goroutine that asks authorizers again about the subscriptions and
+// accessRechecker is the state of the goroutine that asks authorizers again about the subscriptions and
 // registrations of a realm. Each realm has its own, so that a slow authorizer delays no other.
-type reviews struct {
+type accessRechecker struct {
 	mu      sync.Mutex
 	running bool
 	until   time.Time
 }
 
-// extend makes the router keep looking for outdated authorizer answers until reviewFor from now. It reports whether the
+// extend makes the router keep looking for outdated authorizer answers until accessRecheckDuration from now. It reports whether the
 // caller must start the goroutine that does so.
-func (v *reviews) extend() (start bool) {
+func (v *accessRechecker) extend() (start bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	start, v.running, v.until = !v.running, true, time.Now().Add(reviewFor)
+	start, v.running, v.until = !v.running, true, time.Now().Add(accessRecheckDuration)
 	return start
 }
 
 // finish reports whether the goroutine that replaces outdated authorizer answers may stop, and if so clears v.running. It
 // may stop if its last round began at or after v.until.
-func (v *reviews) finish(began time.Time) bool {
+func (v *accessRechecker) finish(began time.Time) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.running = began.Before(v.until)
 	return !v.running
 }
 
-// startReviews asks the authorizers again, in the background, about all access in a realm that rests on an outdated answer.
+// startAccessRechecks asks the authorizers again, in the background, about all access in a realm that rests on an outdated answer.
 // It repeats that until all answers are current.
-func (r *Set) startReviews(in *Realm) {
-	if !in.reviews.extend() {
+func (r *Set) startAccessRechecks(in *Realm) {
+	if !in.accessRechecks.extend() {
 		return
 	}
 	go func() {
 		for r.ctx.Err() == nil {
 			began := time.Now()
-			if r.review(in) && in.reviews.finish(began) {
+			if r.reauthorizeOutdated(in) && in.accessRechecks.finish(began) {
 				return
 			}
 			select {
 			case <-r.ctx.Done():
-			case <-time.After(max(reviewEvery, time.Since(began))):
+			case <-time.After(max(accessRecheckInterval, time.Since(began))):
 			}
 		}
 	}()
@@ -103,14 +103,14 @@ func (r *Set) startReviews(in *Realm) {
 // first call makes the router replace the answers that were invalidated earlier.
 func (h *handler) noteJob() {
 	if !h.hasJob.Swap(true) && h.session.Role().HasAuthorizer() {
-		h.set.startReviews(h.realm)
+		h.set.startAccessRechecks(h.realm)
 	}
 }
 
-// reviewedRegistrations returns the session's registrations that must be authorized again if their authorizer's answer is
+// registrationsToReauthorize returns the session's registrations that must be authorized again if their authorizer's answer is
 // outdated. Few callees register again after a revocation. So a registration is included only if new realm rules need
 // another answer, or if a job's lease may depend on it.
-func (h *handler) reviewedRegistrations() []access.Grant {
+func (h *handler) registrationsToReauthorize() []access.Grant {
 	return slices.DeleteFunc(h.dealer.Grants(), func(g access.Grant) bool {
 		procedure := cluster.ProcedureKey{Realm: h.realm.Name, Match: g.Match, URI: g.URI}
 		leased := h.hasJob.Load() && h.set.Node.HasFailover(procedure)
@@ -118,44 +118,46 @@ func (h *handler) reviewedRegistrations() []access.Grant {
 	})
 }
 
-// review replaces the outdated authorizer answers in a realm, and revokes the access that is no longer allowed. It reports
+// reauthorizeOutdated replaces the outdated authorizer answers in a realm, and revokes the access that is no longer allowed. It reports
 // whether the authorizers answered all calls.
-func (r *Set) review(in *Realm) bool {
-	round := newReviewRound()
+func (r *Set) reauthorizeOutdated(in *Realm) bool {
+	round := newAccessRecheckRound()
 	for s, subscriber := range in.HTTP.Streams() {
 		round.reconsider(s, subscriber.Grants(), subscriber.RecheckGrant)
 	}
 	for _, h := range r.all() {
 		if h.realm == in && h.session.Role().HasAuthorizer() {
 			round.reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
-			round.reconsider(h.session, h.reviewedRegistrations(), h.dealer.RecheckGrant)
+			round.reconsider(h.session, h.registrationsToReauthorize(), h.dealer.RecheckGrant)
 			round.reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})
 		}
 	}
 	return round.wait()
 }
 
-// reviewRound runs a batch of concurrent authorizer calls that check whether existing access, such as a subscription, is
+// accessRecheckRound runs a batch of concurrent authorizer calls that check whether existing access, such as a subscription, is
 // still allowed.
-type reviewRound struct {
-	questions sync.WaitGroup
-	open      chan struct{}
-	failed    atomic.Bool
+type accessRecheckRound struct {
+	authorizerCalls sync.WaitGroup
+	permits         chan struct{}
+	failed          atomic.Bool
 }
 
-func newReviewRound() *reviewRound { return &reviewRound{open: make(chan struct{}, reviewConcurrency)} }
+func newAccessRecheckRound() *accessRecheckRound {
+	return &accessRecheckRound{permits: make(chan struct{}, accessRecheckConcurrency)}
+}
 
 // reconsider asks the authorizer again, in the background, about each of grants (allowed requests such as subscriptions)
 // whose answer is outdated. It calls recheck for each one that gets a new answer.
-func (v *reviewRound) reconsider(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
+func (v *accessRecheckRound) reconsider(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
 	for _, g := range grants {
 		last := g.Answer.Load()
 		if !s.Outdated(g.Request, last) {
 			continue
 		}
-		v.open <- struct{}{}
-		v.questions.Go(func() {
-			defer func() { <-v.open }()
+		v.permits <- struct{}{}
+		v.authorizerCalls.Go(func() {
+			defer func() { <-v.permits }()
 			answer, settled := s.Reconsider(g.Request, last)
 			if !settled {
 				v.failed.Store(true)
@@ -167,7 +169,7 @@ func (v *reviewRound) reconsider(s *session.Session, grants []access.Grant, rech
 }
 
 // wait waits for all authorizer calls of the round, and reports whether all were answered.
-func (v *reviewRound) wait() bool {
-	v.questions.Wait()
+func (v *accessRecheckRound) wait() bool {
+	v.authorizerCalls.Wait()
 	return !v.failed.Load()
 }

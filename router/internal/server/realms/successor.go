@@ -93,7 +93,7 @@ func (h *handler) beginSuccession() {
 		h.set.mu.Lock()
 		defer h.set.mu.Unlock()
 		if s.first {
-			delete(h.realm.moves.succeeded, s.predecessor)
+			delete(h.realm.moves.replacedSessions, s.predecessor)
 		}
 	}()
 }

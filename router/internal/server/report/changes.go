@@ -16,15 +16,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxAlike is how many history entries are recorded when the same change hits many procedures at once. One callee with
+// maxSimilarChanges is how many history entries are recorded when the same change hits many procedures at once. One callee with
 // thousands of declared procedures would otherwise displace the whole history.
-const maxAlike = 10
+const maxSimilarChanges = 10
 
 // memberState is the Recorder's last known state of another router.
 type memberState struct {
 	*registry.Member
-	// found is when the Recorder first saw the router.
-	found time.Time
+	// firstSeen is when the Recorder first saw the router.
+	firstSeen time.Time
 	// stopped is true once the history has a RouterStopped entry for the router.
 	stopped bool
 	// supportsNotes is true once the other router's Recorder has sent a message (a note), which shows that its release
@@ -70,7 +70,7 @@ func (r *Recorder) compareMembers(at time.Time) []incidents.Change {
 			known.Member = m
 			continue
 		}
-		r.members[m.ID] = &memberState{Member: m, found: time.Now()}
+		r.members[m.ID] = &memberState{Member: m, firstSeen: time.Now()}
 		add(incidents.RouterJoined, r.members[m.ID])
 	}
 	return changes
@@ -81,16 +81,16 @@ type subjectState struct {
 	instances map[wamp.ID]instanceName
 	// active is the name of the instance that was active last. It is empty after an outage.
 	active string
-	// lastMove is the time of the newest take-over that the Recorder has processed, in microseconds since 1970.
-	lastMove int64
+	// lastTakeOver is the time of the newest take-over that the Recorder has processed, in microseconds since 1970.
+	lastTakeOver int64
 	// inOutage is true if the service or procedure has lost all its instances.
 	inOutage    bool
 	outageEnded time.Time
 	// outageListed is true if the beginning of the last outage got its own history entry, and was not merged into the entry
 	// of another procedure.
 	outageListed bool
-	// disturbed is the time of the last change that can affect callers, which is any change except a joining instance.
-	disturbed time.Time
+	// lastDisruption is the time of the last change that can affect callers, which is any change except a joining instance.
+	lastDisruption time.Time
 	// entry and entryAt identify, by service or procedure and by time, the history entry that failed or delayed calls are
 	// attributed to. The entry belongs to another procedure if the same change of many procedures was merged into one entry.
 	entry   view.Subject
@@ -103,7 +103,7 @@ func (s *subjectState) noteChange(change, entry *incidents.Change) {
 	if change.Kind == incidents.InstanceJoined {
 		return
 	}
-	s.disturbed = change.At
+	s.lastDisruption = change.At
 	if change.Kind == incidents.OutageBegan {
 		s.outageListed = entry.Subject == change.Subject
 	}
@@ -142,7 +142,7 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 		changes = append(changes, r.compareActive(subject, state)...)
 	}
 	slices.SortStableFunc(changes, func(a, b incidents.Change) int { return orderSubjects(a.Subject, b.Subject) })
-	return r.limitAlike(changes)
+	return r.limitSimilarChanges(changes)
 }
 
 // changedSubjects returns the services and declared procedures that pending affects. If pending.all is set, it also drops
@@ -307,10 +307,10 @@ func (r *Recorder) compareActive(subject view.Subject, state *subjectState) []in
 	}
 	var changes []incidents.Change
 	for _, move := range r.reporter.activeChanges(key) {
-		if move.At <= state.lastMove {
+		if move.At <= state.lastTakeOver {
 			continue
 		}
-		state.lastMove = move.At
+		state.lastTakeOver = move.At
 		from := cmp.Or(move.From, state.active)
 		if move.To == "" {
 			continue
@@ -330,10 +330,10 @@ func (r *Recorder) compareActive(subject view.Subject, state *subjectState) []in
 	return changes
 }
 
-// limitAlike keeps at most maxAlike of the changes that differ only in their procedure. The last kept change gets More set,
+// limitSimilarChanges keeps at most maxSimilarChanges of the changes that differ only in their procedure. The last kept change gets More set,
 // and represents the dropped ones. The end of an outage is always kept if its beginning was, or that outage would seem to
 // continue.
-func (r *Recorder) limitAlike(changes []incidents.Change) []incidents.Change {
+func (r *Recorder) limitSimilarChanges(changes []incidents.Change) []incidents.Change {
 	type likeness struct {
 		kind           incidents.Kind
 		instance, from string
@@ -347,11 +347,11 @@ func (r *Recorder) limitAlike(changes []incidents.Change) []incidents.Change {
 		switch {
 		case !change.IsProcedure():
 			kept = append(kept, change)
-		case len(positions[like]) < maxAlike || change.Kind == incidents.OutageEnded && state.outageListed:
+		case len(positions[like]) < maxSimilarChanges || change.Kind == incidents.OutageEnded && state.outageListed:
 			positions[like] = append(positions[like], len(kept))
 			kept = append(kept, change)
 		default:
-			entry = &kept[positions[like][maxAlike-1]]
+			entry = &kept[positions[like][maxSimilarChanges-1]]
 			entry.More = true
 		}
 		state.noteChange(&change, entry)

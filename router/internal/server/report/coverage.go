@@ -48,13 +48,13 @@ func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster
 
 // lacking returns the sorted URIs of the procedures in wanted that are not in offered, and are not served by a pattern in
 // it. It skips optional procedures.
-func (c coverage) lacking(wanted iter.Seq[cluster.ProcedureKey], has map[cluster.ProcedureKey]bool) (uris []string) {
+func (c coverage) lacking(wanted iter.Seq[cluster.ProcedureKey], offered map[cluster.ProcedureKey]bool) (uris []string) {
 	registered := func(key cluster.ProcedureKey) bool {
-		if has[key] || key.Match != cluster.Exact {
-			return has[key]
+		if offered[key] || key.Match != cluster.Exact {
+			return offered[key]
 		}
 		pattern, byPattern := c.patterns[c.serving(key.URI)]
-		return byPattern && has[pattern]
+		return byPattern && offered[pattern]
 	}
 	byURI := func(a, b cluster.ProcedureKey) int {
 		return cmp.Or(cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))

@@ -26,7 +26,7 @@ func (r *Recorder) recordDelays(now time.Time) {
 		state := r.subjects[subject]
 		switch {
 		case known != nil && !group.Last.After(known.Until):
-		case known != nil && (state == nil || state.disturbed.Before(known.At)): // still the same handover
+		case known != nil && (state == nil || state.lastDisruption.Before(known.At)): // still the same handover
 			known.Until = group.Last
 			r.log.Extend(*known)
 		default:

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// suggestionValid is how long the "did you mean" suggestion for an unknown URI is cached while calls of that URI
+	// suggestionTTL is how long the "did you mean" suggestion for an unknown URI is cached while calls of that URI
 	// continue.
-	suggestionValid = time.Minute
+	suggestionTTL = time.Minute
 	// searchEvery is the shortest time between two searches for similar URIs, and searchedAtOnce the most unknown URIs in
 	// one search. Both are limited because a search reads all procedures, and clients can call any number of unknown URIs.
 	searchEvery    = time.Second
@@ -132,7 +132,7 @@ func (s *suggestions) add(node *cluster.Node, groups []*view.CallGroup) {
 		if found {
 			kept[group.CallKind] = known
 		}
-		outdated := !found || group.Last.Sub(known.at) > suggestionValid
+		outdated := !found || group.Last.Sub(known.at) > suggestionTTL
 		if outdated && len(searches) < searchedAtOnce && now.Sub(s.searched) >= searchEvery {
 			searches = append(searches, search{group.CallKind, view.NewNearest(group.URI)})
 		}

@@ -28,9 +28,9 @@ type episodeKey struct {
 type episode struct {
 	// change is the problem's latest entry in the history. Its Kind is empty until the problem is recorded.
 	change incidents.Change
-	// settled is true if a lasting problem needs no further history entry: it already has one, or it is older than the
+	// needsNoEntry is true if a lasting problem needs no further history entry: it already has one, or it is older than the
 	// router.
-	settled bool
+	needsNoEntry bool
 	// recovered is true if, since the last failure, a sampling interval has had calls but no failure.
 	recovered bool
 	// recorded holds the IDs of the problem's entries in the history. Each further kind of failure adds an entry.
@@ -86,11 +86,11 @@ func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*
 func (r *Recorder) recordState(key episodeKey, e *episode, p *view.Problem, first bool, now time.Time) {
 	switch {
 	case first:
-		e.settled = r.foundAtStart[key]
+		e.needsNoEntry = r.foundAtStart[key]
 		delete(r.foundAtStart, key)
 		e.change.At = now
-	case !e.settled:
-		e.settled = true
+	case !e.needsNoEntry:
+		e.needsNoEntry = true
 		r.beginEpisode(key, e, p, e.change.At, time.Time{})
 	}
 }
@@ -133,7 +133,7 @@ func (r *Recorder) hasUnexplainedFailures(key episodeKey, step *stepCalls) bool 
 		return step.unserved > 0 && !state.inOutage && time.Since(state.outageEnded) > view.SeriesStep
 	}
 	others := step.effect.Failed - step.denied - step.unserved
-	return others > step.lost || step.lost > 0 && time.Since(state.disturbed) > impactAfter
+	return others > step.lost || step.lost > 0 && time.Since(state.lastDisruption) > impactAfter
 }
 
 // withinStep returns a copy of a CallsFail problem with only the counts of step, the last sampling interval, because the
@@ -145,7 +145,7 @@ func (r *Recorder) withinStep(key episodeKey, p *view.Problem, step *stepCalls) 
 	}
 	current := *p
 	current.Calls = &view.CallCounts{Errors: step.raised, Timeouts: step.timeouts, Refused: step.refused, Failing: p.Calls.Failing}
-	if state := r.subjects[key.subject]; state == nil || time.Since(state.disturbed) > impactAfter {
+	if state := r.subjects[key.subject]; state == nil || time.Since(state.lastDisruption) > impactAfter {
 		current.Calls.Lost = step.lost
 	}
 	return &current

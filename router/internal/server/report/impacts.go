@@ -79,7 +79,7 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 	change := problem
 	state := r.subjects[subject]
 	switch {
-	case state != nil && !state.disturbed.IsZero() && (state.inOutage || now.Sub(state.disturbed) <= impactAfter):
+	case state != nil && !state.lastDisruption.IsZero() && (state.inOutage || now.Sub(state.lastDisruption) <= impactAfter):
 		change = incidents.Impact{At: state.entryAt, Subject: state.entry}
 	case problem.At.IsZero() && now.Sub(r.routerLeaving) <= impactAfter:
 		change = incidents.Impact{At: r.routerLeft}

@@ -34,11 +34,11 @@ type Jobs struct {
 	refused  map[wamp.ID]*refusedJob
 	// released is the set of leases that this router's sessions have released since the last takeReleased.
 	released map[cluster.ProcedureKey]bool
-	// ran maps each service or procedure whose lease a local session waits for to the last time at which that lease was
+	// lastHeld maps each service or procedure whose lease a local session waits for to the last time at which that lease was
 	// known to be held.
-	ran map[view.Subject]time.Time
-	// complete is true if all other routers report the leases that their sessions release.
-	complete bool
+	lastHeld map[view.Subject]time.Time
+	// allRoutersReport is true if all other routers report the leases that their sessions release.
+	allRoutersReport bool
 	// gaps maps the procedure that names a job's lease to the recent gaps in the events that the job reads.
 	gaps map[cluster.ProcedureKey][]view.JobProgress
 }
@@ -136,8 +136,8 @@ func (j *Jobs) noteRan(subjects []view.Subject) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, subject := range subjects {
-		if _, wanted := j.ran[subject]; wanted {
-			j.ran[subject] = time.Now()
+		if _, wanted := j.lastHeld[subject]; wanted {
+			j.lastHeld[subject] = time.Now()
 		}
 	}
 }
@@ -145,7 +145,7 @@ func (j *Jobs) noteRan(subjects []view.Subject) {
 func (j *Jobs) setComplete(complete bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.complete = complete
+	j.allRoutersReport = complete
 }
 
 // current returns copies of the accepted jobs, and of the jobs whose lease requests have been refused for
@@ -222,8 +222,8 @@ func (j *Jobs) idleSubjects(held map[view.Subject]bool, now time.Time) map[view.
 	ran := make(map[view.Subject]time.Time, len(held))
 	idle := map[view.Subject]time.Time{}
 	for subject, isHeld := range held {
-		last, known := j.ran[subject]
-		if isHeld || !known || !j.complete {
+		last, known := j.lastHeld[subject]
+		if isHeld || !known || !j.allRoutersReport {
 			last = now
 		}
 		ran[subject] = last
@@ -231,7 +231,7 @@ func (j *Jobs) idleSubjects(held map[view.Subject]bool, now time.Time) map[view.
 			idle[subject] = last
 		}
 	}
-	j.ran = ran
+	j.lastHeld = ran
 	return idle
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// breaksApart is how long a link between routers must stay up for its next break to get a new entry in the history.
-const breaksApart = time.Minute
+// linkStableAfter is how long a link between routers must stay up for its next break to get a new entry in the history.
+const linkStableAfter = time.Minute
 
 // unhealthyLinks returns this router's links that have recently broken, are slow, or lead to a router that keeps restarting.
 func (r *Reporter) unhealthyLinks() []view.UnhealthyLink {
@@ -60,7 +60,7 @@ func (r *Recorder) compareLinks() {
 // isMemberSince reports whether the router named replica has been in the cluster without interruption since the given time.
 func (r *Recorder) isMemberSince(replica string, since time.Time) bool {
 	for _, m := range r.members {
-		if m.Replica == replica && !m.found.After(since) {
+		if m.Replica == replica && !m.firstSeen.After(since) {
 			return true
 		}
 	}
@@ -71,7 +71,7 @@ func (r *Recorder) isMemberSince(replica string, since time.Time) bool {
 // without a subject, so that tools of earlier releases show its text too.
 func (r *Recorder) recordBreaks(state *linkState, peer *linkhealth.Peer) {
 	ends := view.LinkEnds(r.reporter.realms.Replica, peer.Replica)
-	begins := peer.Latest.Last.Sub(state.entry.Until) > breaksApart
+	begins := peer.Latest.Last.Sub(state.entry.Until) > linkStableAfter
 	if begins {
 		id := fmt.Sprintf("%s %s %s", view.LinkBreaks, ends[0], ends[1])
 		state.entry = incidents.Change{At: peer.Latest.Last, Kind: incidents.ProblemFound, ID: id}

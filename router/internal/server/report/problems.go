@@ -21,8 +21,8 @@ import (
 const (
 	// SampleEvery is how often [ProblemFinder.Sample] is to be called.
 	SampleEvery = 5 * time.Second
-	// problemsValid is how long the list of problems is cached, so that many readers cost no more than one.
-	problemsValid = time.Second
+	// problemCacheTTL is how long the list of problems is cached, so that many readers cost no more than one.
+	problemCacheTTL = time.Second
 )
 
 // ProblemFinder finds the problems of the declared procedures and services, as this router sees them.
@@ -95,7 +95,7 @@ func (f *ProblemFinder) Vacancies() []view.Vacancy {
 }
 
 // findRecent returns the cached problems, and the services and procedures with standbys: 0 that have no callee. It
-// recomputes both if they are older than problemsValid, or if the served resources have changed.
+// recomputes both if they are older than problemCacheTTL, or if the served resources have changed.
 func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
 	docs := f.documents()
 	if docs == nil {
@@ -103,7 +103,7 @@ func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.useDocuments(docs) || time.Since(f.foundAt) >= problemsValid {
+	if f.useDocuments(docs) || time.Since(f.foundAt) >= problemCacheTTL {
 		f.found, f.vacancies = f.calleeProblems(docs)
 		f.found = append(f.found, f.failureProblems(docs)...)
 		f.foundAt = time.Now()

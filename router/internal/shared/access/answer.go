@@ -16,12 +16,12 @@ type Answer struct {
 	Err error
 
 	options wamp.Dict // the request's options, for asking the authorizer again; see keptOptions
-	// clears identifies the last invalidation of the realm's authorizer answers before this answer was requested.
-	clears uint64
-	// drops is how often the session's authorizer answers had been invalidated when this answer was requested.
-	drops uint64
-	cache bool
-	until time.Time // when the cached answer expires; zero if it lasts for the session
+	// realmGeneration identifies the last invalidation of the realm's authorizer answers before this answer was requested.
+	realmGeneration uint64
+	// sessionGeneration is how often the session's authorizer answers had been invalidated when this answer was requested.
+	sessionGeneration uint64
+	cache             bool
+	until             time.Time // when the cached answer expires; zero if it lasts for the session
 }
 
 // Options returns the request options with which to ask the authorizer again. It returns an empty Dict if a is nil.

@@ -24,10 +24,10 @@ const (
 
 // Authorizers calls the authorizers of all realms. It is safe for concurrent use.
 type Authorizers struct {
-	caller auth.Caller
-	log    *slog.Logger
-	lines  loglimit.Limit
-	open   opencalls.Limits
+	caller   auth.Caller
+	log      *slog.Logger
+	logLimit loglimit.Limit
+	open     opencalls.Limits
 
 	// cleared maps a realm's name to a sequence number, an *atomic.Uint64, that changes whenever the answers of its
 	// authorizers are invalidated. Numbers are never reused, so that no invalidated answer becomes current again after
@@ -69,7 +69,7 @@ func (z *Authorizers) clears(realm string) uint64 {
 
 // Current reports whether the authorizer's answer a is still valid: it is not nil, and Clear has not invalidated it.
 func (z *Authorizers) Current(a *Answer) bool {
-	return a != nil && (z == nil || a.clears == z.clears(a.By.Realm))
+	return a != nil && (z == nil || a.realmGeneration == z.clears(a.By.Realm))
 }
 
 // Asker describes the session whose request an authorizer is asked to decide.
@@ -94,9 +94,9 @@ func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answ
 		a, err = z.call(ctx, session.Details, q)
 		end(!errors.Is(err, auth.ErrUnreachable) && !errors.Is(err, context.DeadlineExceeded))
 	}
-	a.By, a.Err, a.clears, a.options = q.By, err, clears, q.keptOptions()
+	a.By, a.Err, a.realmGeneration, a.options = q.By, err, clears, q.keptOptions()
 	if err != nil && ctx.Err() == nil && !errors.Is(err, opencalls.ErrUnwanted) {
-		z.lines.Warn(z.log, "authorizer gives no answer, the request is refused", "realm", q.By.Realm, "procedure", q.By.Procedure, "error", err)
+		z.logLimit.Warn(z.log, "authorizer gives no answer, the request is refused", "realm", q.By.Realm, "procedure", q.By.Procedure, "error", err)
 	}
 	return &a
 }

@@ -29,13 +29,13 @@ func (c *Cache) Drop() {
 }
 
 // Dropped reports whether Drop has invalidated a. It returns false if a is nil.
-func (c *Cache) Dropped(a *Answer) bool { return a != nil && a.drops != c.drops.Load() }
+func (c *Cache) Dropped(a *Answer) bool { return a != nil && a.sessionGeneration != c.drops.Load() }
 
 // Fill calls ask and returns its answer. It caches the answer if the authorizer allows caching.
 func (c *Cache) Fill(q *Question, ask func() *Answer) *Answer {
 	drops := c.drops.Load()
 	a := ask()
-	a.drops = drops
+	a.sessionGeneration = drops
 	c.Put(q, a)
 	return a
 }

@@ -87,7 +87,7 @@ type Log struct {
 	totals     Counters
 	sets       [causes]groupSet
 	deliveries deliveries
-	runs       runs
+	rejections rejectionTracker
 }
 
 // New returns an empty Log for the router with the given name.

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/latency"
 )
 
-// maxRuns is the most registrations whose rejected calls are tracked at a time.
-const maxRuns = 1024
+// maxRejectingCallees is the most registrations whose rejected calls are tracked at a time.
+const maxRejectingCallees = 1024
 
 // Callee is one registration of a declared procedure at this router.
 type Callee struct {
@@ -36,7 +36,7 @@ type Run struct {
 	Ended uint64
 }
 
-type runs struct {
+type rejectionTracker struct {
 	mu       sync.Mutex
 	byCallee map[*latency.Histogram]*Run
 }
@@ -48,33 +48,33 @@ func (l *Log) AddRejection(by Callee, errorURI string, recent uint64) {
 	if l == nil {
 		return
 	}
-	l.runs.mu.Lock()
-	defer l.runs.mu.Unlock()
-	run := l.runs.byCallee[by.Calls]
+	l.rejections.mu.Lock()
+	defer l.rejections.mu.Unlock()
+	run := l.rejections.byCallee[by.Calls]
 	if run == nil {
-		if len(l.runs.byCallee) == maxRuns {
+		if len(l.rejections.byCallee) == maxRejectingCallees {
 			return
 		}
-		if l.runs.byCallee == nil {
-			l.runs.byCallee = map[*latency.Histogram]*Run{}
+		if l.rejections.byCallee == nil {
+			l.rejections.byCallee = map[*latency.Histogram]*Run{}
 		}
 		by.Instance = strings.Clone(cut(by.Instance))
 		run = &Run{Callee: by}
-		l.runs.byCallee[by.Calls] = run
+		l.rejections.byCallee[by.Calls] = run
 	}
 	run.Add(keep(run.Error, errorURI), by.calls(), recent, time.Now())
 }
 
 // Runs returns the ongoing series of rejected calls, one per callee, in no order. It drops the series that have ended.
 func (l *Log) Runs() []Run {
-	l.runs.mu.Lock()
-	defer l.runs.mu.Unlock()
+	l.rejections.mu.Lock()
+	defer l.rejections.mu.Unlock()
 	now := time.Now()
 	var open []Run
-	for callee, run := range l.runs.byCallee {
+	for callee, run := range l.rejections.byCallee {
 		run.Ended = run.calls()
 		if run.IsOver(run.Ended, now) {
-			delete(l.runs.byCallee, callee)
+			delete(l.rejections.byCallee, callee)
 			continue
 		}
 		open = append(open, *run)

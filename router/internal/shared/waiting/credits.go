@@ -53,7 +53,7 @@ type blockedSet struct {
 	paused []*blockedCallee
 	// fullyBlockedClass is the last class of calls for which the queue was waiting for all eligible callees, so that
 	// blockEligibleForClass need not visit them again. It becomes nil when a callee is unblocked or the callees change.
-	covered *Class
+	fullyBlockedClass *Class
 }
 
 // Blocked returns why the queue waits for the callee whose registration has stamp, or 0 if calls may be sent without asking
@@ -162,7 +162,7 @@ func (q *Queue) blockEligible(c *Call, why Reason) bool {
 // blockEligibleForClass makes the queue request capacity from each callee that may receive calls of class, which is the
 // class of c. It returns false if there is no such callee.
 func (q *Queue) blockEligibleForClass(c *Call, class Class, why Reason) bool {
-	if q.covered != nil && *q.covered == class {
+	if q.fullyBlockedClass != nil && *q.fullyBlockedClass == class {
 		return true
 	}
 	found := false
@@ -174,7 +174,7 @@ func (q *Queue) blockEligibleForClass(c *Call, class Class, why Reason) bool {
 		}
 	}
 	if found {
-		q.covered = new(class)
+		q.fullyBlockedClass = new(class)
 	}
 	return found
 }
@@ -195,7 +195,7 @@ func (q *Queue) unblock(t *blockedCallee) {
 	delete(q.byStamp, t.callee.Stamp)
 	t.index = -1
 	q.updateBlocked(t, t.reason, NotLimited)
-	q.covered = nil
+	q.fullyBlockedClass = nil
 	if t.reason == Limit {
 		q.limited--
 	}
@@ -204,7 +204,7 @@ func (q *Queue) unblock(t *blockedCallee) {
 
 // refreshBlocked points the blocked callees to their entries in a new callee list, and removes the callees that are gone.
 func (q *Queue) refreshBlocked() {
-	q.covered = nil
+	q.fullyBlockedClass = nil
 	for i := len(q.blocked) - 1; i >= 0; i-- {
 		t := q.blocked[i]
 		callee := q.callees.FindAt(t.callee.Member, t.callee.Stamp)
@@ -232,7 +232,7 @@ func (q *Queue) setReason(t *blockedCallee, why Reason) {
 		q.rerouteSet(&q.shared) // the calls may now bypass the pause, or need ordering across procedures
 	}
 	if why == Gone {
-		q.covered = nil
+		q.fullyBlockedClass = nil
 		q.revalidate()
 	}
 	q.markDirty()

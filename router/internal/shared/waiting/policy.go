@@ -16,7 +16,7 @@ type policy struct {
 
 // policyState is the state of a call for spec.queue.
 type policyState struct {
-	wait   limitedWait
+	wait   queueTimeout
 	member flowMember
 	// place tracks the running time of the call's last delivery under queue.share: Time. It may be nil.
 	place *Place
@@ -60,7 +60,7 @@ func (q *Queue) applyPolicy(c *Call) {
 		return
 	}
 	if c.policy == nil {
-		c.policy = &policyState{wait: limitedWait{call: c}, member: flowMember{call: c}}
+		c.policy = &policyState{wait: queueTimeout{call: c}, member: flowMember{call: c}}
 	}
 	if q.isFair() {
 		q.policy.join(&c.policy.member, c.Request.Flow(q.policy.Fairness))

@@ -30,8 +30,8 @@ const (
 	NotLimited Occupancy = 3
 )
 
-// limitedWait tracks how long one call may still wait at a concurrency limit before it is refused.
-type limitedWait struct {
+// queueTimeout tracks how long one call may still wait at a concurrency limit before it is refused.
+type queueTimeout struct {
 	call *Call
 	// allowed is the call's maximum wait, and used is the part of it that the call has spent in earlier lanes.
 	allowed, used time.Duration
@@ -41,15 +41,15 @@ type limitedWait struct {
 	index int
 }
 
-func (w *limitedWait) position() *int { return &w.index }
+func (w *queueTimeout) position() *int { return &w.index }
 
-func (w *limitedWait) before(other *limitedWait) bool {
+func (w *queueTimeout) before(other *queueTimeout) bool {
 	return w.ends < other.ends || w.ends == other.ends && w.call.Position < other.call.Position
 }
 
 // stopwatch measures how long the calls of one sub-queue have waited at a concurrency limit.
 type stopwatch struct {
-	waits indexedHeap[*limitedWait]
+	waits indexedHeap[*queueTimeout]
 	// elapsed is the time measured up to started. started is zero while the stopwatch is stopped.
 	elapsed time.Duration
 	started time.Time
@@ -100,7 +100,7 @@ type timeouts struct {
 }
 
 // beginWait starts or resumes the queue timeout of a call that begins to wait for a full or paused callee.
-func (q *Queue) beginWait(w *limitedWait, allowed time.Duration) {
+func (q *Queue) beginWait(w *queueTimeout, allowed time.Duration) {
 	if allowed == callsettings.Unbounded {
 		return
 	}
@@ -116,7 +116,7 @@ func (q *Queue) beginWait(w *limitedWait, allowed time.Duration) {
 }
 
 // endWait suspends the queue timeout of a call that is about to leave its lane.
-func (q *Queue) endWait(w *limitedWait) {
+func (q *Queue) endWait(w *queueTimeout) {
 	if w.watch == nil {
 		return
 	}

@@ -194,12 +194,12 @@ func (l *Ledger) scopeStateOfNews(news *LeaseNews, old *lease, holder *tenure) *
 
 // NoteList must be called when another router's records and leases have arrived. It tracks whether this router has received
 // the leases of all routers since it started.
-func (l *Ledger) NoteList() { l.recovered = l.recovered || l.host.HasAllLists() }
+func (l *Ledger) NoteList() { l.receivedAllLeases = l.receivedAllLeases || l.host.HasAllLists() }
 
 // mayHaveForgottenLease reports whether this router may have acknowledged a lease before its restart that is still valid and
 // that it has not learned of again. This usually ends within milliseconds, when the lists of all other routers have arrived.
 func (l *Ledger) mayHaveForgottenLease(election Key) bool {
 	l.NoteList()
 	duration := l.host.LeaseDuration(election)
-	return !l.recovered && l.now.Sub(l.started) < duration+leaseMargin(duration) && !l.table.Flaw.Is(flaw.ForgottenLease)
+	return !l.receivedAllLeases && l.now.Sub(l.started) < duration+leaseMargin(duration) && !l.table.Flaw.Is(flaw.ForgottenLease)
 }

@@ -25,7 +25,7 @@ type deferredVote struct {
 
 // isSuspended reports whether the elected session with the votes b has had a majority and lacks one now. Another session may
 // have been elected meanwhile.
-func (l *Ledger) isSuspended(b *ballot) bool { return b.backed && !l.isBacked(b) }
+func (l *Ledger) isSuspended(b *ballot) bool { return b.hadMajority && !l.isBacked(b) }
 
 // Suspended reports whether an elected local session has lost its majority, and is waiting for voters that are still
 // connected to answer again. Their answers arrive concurrently, so within a step the result can change from true to false,
@@ -46,7 +46,7 @@ func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 		}
 	}
 	b.deferred = slices.DeleteFunc(b.deferred, func(v deferredVote) bool { return v.Member.Replica == from.Replica })
-	if !b.backed || l.table.BackedAmong(&b.electorate, b.binding, vote.at) || l.table.Flaw.Is(flaw.VoteWhileSuspended) {
+	if !b.hadMajority || l.table.BackedAmong(&b.electorate, b.binding, vote.at) || l.table.Flaw.Is(flaw.VoteWhileSuspended) {
 		return false
 	}
 	b.deferred = append(b.deferred, vote)

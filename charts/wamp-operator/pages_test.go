@@ -18,7 +18,7 @@ var (
 	upgradeFlags = strings.NewReplacer(" --install", "", " --reset-then-reuse-values", "")
 	// serverless are kinds that no API server knows, since they are for files, and those of other projects. make e2e-keda
 	// applies those of KEDA, and make test-manifests those of Gateway API.
-	serverless = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers|Gateway|Kustomization)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
+	serverless = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers|Gateway|BackendTLSPolicy|Kustomization)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
 )
 
 // The manifests that the pages show are accepted by an API server, and helm accepts the commands.

@@ -56,7 +56,7 @@ type contents struct {
 }
 
 func (p contents) objectHash(key ObjectKey) string {
-	return p.documentIndex.documentHash(p.values, key)
+	return p.documentHash(p.values, key)
 }
 
 // NewStore returns an empty Store.

@@ -73,7 +73,7 @@ func (s *socket) sendWebSocket(kind uint32, payload []byte) {
 
 func (s *socket) readWebSocket() (kind uint32, payload []byte, err error) {
 	const endOfStream = "\x00\x00\xff\xff\x01\x00\x00\xff\xff"
-	frame, err := ws.ReadFrame(s.in)
+	frame, err := ws.ReadFrame(s.in) //nolint:staticcheck // deprecated for untrusted peers; this one is the test's own router
 	switch {
 	case err != nil:
 		return 0, nil, err

@@ -11,63 +11,68 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The election is level-triggered: an input only marks candidates as due, and Run computes their next actions from the
-// current state. So the order of inputs within a step does not matter.
+// The election is level-triggered: an input only marks sessions for evaluation, and Run computes their next actions from the
+// current state. So the order of inputs within a step, one pass of the router's control loop, does not matter.
 //
-// Work that does not fit into a step goes to a backlog. The record changes that this work causes delay lease renewals and
-// the heartbeats of slot owners. So new inputs go first, and the backlog is processed at ticks, only as fast as the other
+// Work that does not fit into a step goes to a backlog. That work causes updates to the other routers, which delay lease
+// renewals and heartbeats. So new inputs go first, and the backlog is processed at timer ticks, only as fast as the other
 // routers keep up.
 
 const (
-	// maxDerivations limits how many candidates one step evaluates. minDerivations is the limit while the backlog is
-	// throttled.
+	// maxDerivations limits how many election candidates are evaluated in one pass of the router's control loop.
+	// minDerivations is the lower limit that applies while a backlog of evaluations is being throttled.
 	maxDerivations = 512
 	minDerivations = 16
-	// maxConfirmationAge is the age of a peer's last confirmed heartbeat above which the backlog is throttled, so that the
-	// peer can catch up.
+	// maxConfirmationAge is how old a peer's last answered heartbeat may be before this router slows down its backlog of
+	// election work, so that the peer can catch up.
 	maxConfirmationAge = registry.LeaseDuration * 3 / 8
 	// maxStandbys limits how many standbys of one election are evaluated before the next election is processed.
 	maxStandbys = 32
-	// maxPolls limits how many candidates one Tick polls. The rest are polled at later ticks, so that polling does not delay
-	// the work that they wait for.
+	// maxPolls limits how many waiting election candidates one Tick checks again. The rest are checked at later ticks, so
+	// that polling does not delay the work that they wait for.
 	maxPolls = 64
-	// maxSleep caps the duration of a candidate's timer. Timers are never canceled, and a long timer is set again after each
-	// shorter one, such as a lease request's, so long timers would pile up. A candidate that wakes early sets its next
-	// timer.
+	// maxSleep caps the duration of the timer that wakes an election candidate. Timers are never canceled, and a long timer
+	// is set again whenever a shorter timer has fired, as for each lease request. Without the cap, long timers would pile
+	// up. A candidate that wakes early sets its next timer.
 	maxSleep = 5 * time.Second
 )
 
-// agenda holds the machine's work queues and timers.
+// agenda holds the work queues and timers of the election state machine.
 type agenda struct {
-	// queue and backlog together list each election whose field queued is set, exactly once. Run moves the unprocessed rest
-	// of queue to backlog.
+	// queue lists the elections to process in the next Run, and backlog the elections that earlier Runs did not get to. An
+	// election whose field queued is set appears exactly once in the two lists.
 	queue, backlog []Key
-	// ticked is true if Tick was called in the current step.
+	// ticked is true if Tick was called since the last Run.
 	ticked bool
-	// derived counts the candidates evaluated since SetTime. All Runs of a step share one limit.
+	// derived counts the election candidates evaluated since the last SetTime, so that all calls of Run in between share one
+	// work limit.
 	derived int
-	// moving lists the local candidates that move to a new term or another election. They are evaluated in the same step
-	// that ends their old term, so that other routers never see their procedures without a claim.
+	// moving lists the local sessions that move to a new term or another election. They are evaluated right after their old
+	// term ends, so that other routers never see their procedures as free for a standby to take.
 	moving []seatKey
 	timers timers
-	// polls holds the timers of candidates that wait for a condition which no input signals.
+	// polls holds the timers of election candidates that must check a condition repeatedly, because no event signals its
+	// change.
 	polls timers
 }
 
 // pendingWork is the scheduling state of one election.
 type pendingWork struct {
 	queued bool
-	// awaited is true if the election must be listed in Out.Settled once it has no queued work.
+	// awaited is true if the router has asked to be notified, through Out.Settled, when the election has no queued work
+	// left.
 	awaited bool
-	// due holds the sessions to evaluate, and allDue is true if all local sessions are due. Candidates that are not standbys
-	// or are next in line are always evaluated. So the cost of a change does not depend on the number of standbys.
+	// due holds the local sessions to evaluate when the election is processed next, and allDue is true if all must be
+	// evaluated. Other standbys are skipped unless they are next to take over, so the cost of a change does not depend on
+	// their number. Sessions that are not standbys are always evaluated.
 	due    map[wamp.ID]struct{}
 	allDue bool
 }
 
 func (p *pendingWork) markDue(session wamp.ID) { add(&p.due, session) }
 
-// timer wakes a candidate, or the election if session is 0. Timers are never canceled, because waking without a cause is harmless.
+// timer schedules the evaluation of a session in the election key, or of the election itself if session is 0. Timers are
+// never canceled, because a needless evaluation is harmless.
 type timer struct {
 	at      time.Time
 	key     Key
@@ -119,7 +124,7 @@ func (m *Machine) pollAfter(c *candidate, pause time.Duration) {
 	}
 }
 
-// runPolls queues up to maxPolls candidates whose poll is due.
+// runPolls queues for evaluation up to maxPolls election candidates whose polling interval has elapsed.
 func (m *Machine) runPolls() {
 	polled := 0
 	for polled < maxPolls && len(m.agenda.polls) > 0 && !m.now.Before(m.agenda.polls[0].at) {
@@ -169,7 +174,8 @@ func (m *Machine) Pending(key Key) bool {
 	return el != nil && el.queued
 }
 
-// Await reports whether an election has work left. If so, the election is listed in Out.Settled when that work is done.
+// Await reports whether an election has queued work, and does not block. If so, it requests a notification: the election is
+// listed in Out.Settled when that work is done.
 func (m *Machine) Await(key Key) (pending bool) {
 	el := m.elections[key]
 	if el == nil || !el.queued {
@@ -210,7 +216,8 @@ func (m *Machine) Tick() {
 	}
 }
 
-// Run evaluates the candidates that are due, up to the limit for one step. The remaining work goes to the backlog.
+// Run advances the elections that inputs or timers have queued, up to a limit on the number of candidates evaluated. The
+// remaining elections go to a backlog for later calls.
 func (m *Machine) Run() {
 	m.deriveMoving()
 	m.advanceSwitchovers()
@@ -227,7 +234,8 @@ func (m *Machine) Run() {
 	m.agenda.ticked = false
 }
 
-// admitOldest puts the oldest election of the backlog first at a tick, so that new inputs cannot starve the backlog.
+// admitOldest moves the oldest election of the backlog to the front of the work queue, once per Tick, so that new inputs
+// cannot starve the backlog.
 func (m *Machine) admitOldest() {
 	a := &m.agenda
 	if a.ticked && len(a.backlog) > 0 {
@@ -236,8 +244,8 @@ func (m *Machine) admitOldest() {
 	}
 }
 
-// stepLimit returns how many candidates the current step may evaluate. While there is a backlog, the limit is low, except at
-// ticks at which all peers keep up.
+// stepLimit returns how many election candidates may be evaluated in this pass of the router's control loop. While there is
+// a backlog, the limit is low, except at a timer tick when all reachable peers have answered a recent heartbeat.
 func (m *Machine) stepLimit() int {
 	isLate := func(peer *registry.Member) bool {
 		return peer.Up.Load() && peer.LastConfirmed.Load() < registry.MonotonicNanos(m.now)-int64(maxConfirmationAge)
@@ -298,7 +306,8 @@ func (m *Machine) nextOf(list *registry.CalleeList) *registry.Entry {
 	return m.cache.next
 }
 
-// processElection evaluates each due candidate of el once, and deletes el if it is no longer needed.
+// processElection evaluates the local sessions in el that are marked for it, are not standbys or are next to take over. It
+// deletes el if its state is no longer needed.
 func (m *Machine) processElection(el *election) {
 	list := m.list(el.key)
 	m.compare(el, list)
@@ -351,7 +360,8 @@ func (m *Machine) nextInLine(key Key, list *registry.CalleeList) *registry.Entry
 	return m.nextOf(list)
 }
 
-// needsState reports whether an election's largest term and the positions of its lost instances must be kept.
+// needsState reports whether the election key must stay in memory even without local candidates, to remember its largest
+// term and the take-over order of its disconnected instances.
 func (m *Machine) needsState(key Key) bool {
 	list := m.list(key)
 	if _, s := m.declaredIn(key); s != nil && len(list.Entries) == 0 {

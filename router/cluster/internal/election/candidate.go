@@ -15,7 +15,8 @@ type seatKey struct {
 	session  wamp.ID
 }
 
-// seat is the state of a local candidate in one election that is not published to other routers.
+// seat is a local session's state as a candidate for active instance of one service or procedure. It is not sent to other
+// routers.
 type seat struct {
 	phase      Phase
 	phaseSince time.Time
@@ -24,21 +25,21 @@ type seat struct {
 	// wakesAt is when the candidate's earliest timer fires, and pollsAt is when it is polled next. Each is zero if there is
 	// none.
 	wakesAt, pollsAt time.Time
-	// settings are the most recently declared failover settings. The active instance needs them to finish its handover after
-	// the declaration is deleted.
+	// settings are the most recent failover settings of the WampService or WampProcedure. The active instance needs them to
+	// finish its handover after that resource is deleted.
 	settings *registry.Failover
-	// pool is true if the service was last declared with roundrobin or random. It is cleared when one of the session's
-	// registrations begins to follow the service's election.
+	// pool is true if the service was last configured as load-balanced, with roundrobin or random. It is cleared when one of
+	// the session's registrations starts to get calls only while the session is the service's active instance.
 	pool bool
 
-	// former describes the term that the session has just ended in order to claim this election ahead of the standbys, or is
-	// nil. The candidate's next evaluation consumes it.
+	// former is set if the session has just ended its term as active instance only to be elected again. It describes that
+	// term, and gives the session priority over the standbys. The session's next evaluation consumes it.
 	former *standing.Tenure
 	// wasIncumbent is true if the callee was active by its invocation policy alone when another router began the election.
 	// The candidate's next evaluation clears it.
 	wasIncumbent bool
-	// mainElection is the election in which the session is already active, while the session temporarily claims this single
-	// procedure as well during a merge of services. Otherwise it is nil. See standin.go.
+	// mainElection is nil unless the session is temporarily taking over this single procedure while services are being
+	// merged. It then identifies the other election, in which the session is already active. See standin.go.
 	mainElection *Key
 	// cause is the reason why the candidate becomes active. It is published to the other routers once the candidate has
 	// enough votes.
@@ -46,13 +47,13 @@ type seat struct {
 	// reregistered is true if the active callee has unregistered and registered again, so that it is no longer the oldest
 	// under the policy first. It is cleared when no handover is due, and when the session is no longer active.
 	reregistered bool
-	// ejections counts how often the candidate has handed over because it was ejected. It is reset after the candidate has
-	// been active for trialTime.
+	// ejections counts how often this instance was replaced as the active instance because it failed several calls in a row.
+	// It is reset after the instance has been active for trialTime.
 	ejections int
 	// cutOffEnded is when this router regained contact with the other routers after a network partition.
 	cutOffEnded time.Time
-	// passedOver identifies, by its registration's stamp, the last standby that was logged as unable to take over. It
-	// prevents repeated warnings.
+	// passedOver is the registration sequence number of the last standby that was logged as unable to take over. It prevents
+	// repeated warnings.
 	passedOver uint64
 	ineligible ineligibility
 	ejection   ejection
@@ -65,8 +66,8 @@ type seat struct {
 	leaseState
 }
 
-// candidate bundles a local session's record and election state while they are evaluated. next starts as a copy of the
-// published state, and collects the changes to publish.
+// candidate is a temporary view of a local session in the election of an active instance, used while the session is
+// evaluated. next starts as a copy of the state that other routers see, and collects the changes to send to them.
 type candidate struct {
 	*seat
 	key       Key
@@ -79,7 +80,8 @@ type candidate struct {
 	next     standing.Standing
 }
 
-// find returns the candidate of a local session in the election key, or nil if the session has no record there.
+// find returns a local session's state in the election key, or nil if the session is not registered for that procedure or
+// service.
 func (m *Machine) find(key Key, session wamp.ID) *candidate {
 	el := m.elections[key]
 	seated := el != nil && el.seats[session] != nil
@@ -91,7 +93,8 @@ func (m *Machine) find(key Key, session wamp.ID) *candidate {
 	return c
 }
 
-// lookUp is like find, but does not queue the candidate. The caller must evaluate it, so that unneeded state is freed.
+// lookUp returns a local session's state in the election key, or nil if it is not registered there. Unlike find, it does not
+// queue an evaluation of newly created state. The caller must evaluate the result, so that unneeded state is freed.
 func (m *Machine) lookUp(key Key, session wamp.ID) *candidate {
 	p, ok := m.table.Find(key)
 	if !ok {
@@ -146,14 +149,14 @@ func (m *Machine) removeSeat(el *election, id wamp.ID) {
 	}
 }
 
-// Describe returns the initial election state for a local record that is about to be added, so that call routing never sees
-// the record without that state.
+// Describe returns the initial election state for the local registration e, which is about to be added, so that call routing
+// never sees the registration without that state.
 func (m *Machine) Describe(p *registry.Procedure, e *registry.Entry) standing.Standing {
 	if !m.declaresElection(p.Key) && !m.leaseCovers(p.Key, nil) {
 		return *e.Standing()
 	}
 	c := m.candidate(p, e)
-	if len(c.list.Entries) == 0 { // the policy of an empty list means nothing
+	if len(c.list.Entries) == 0 { // a procedure without callees has no invocation policy yet
 		c.list = &registry.CalleeList{Invoke: e.Invoke}
 	}
 	m.deriveGroup(c)
@@ -180,7 +183,8 @@ func (m *Machine) derive(c *candidate) {
 	m.deriveGroup(c)
 	m.describe(c)
 	c.next.Paused = m.isPaused(c)
-	// Leave the phase to the next evaluation, which sees the updated list.
+	// If the published state has changed, leave any phase transition to the next evaluation, which sees the updated callee
+	// list.
 	if m.store(c) {
 		if c.former != nil {
 			m.agenda.moving = append(m.agenda.moving, seatKey{c.key, c.entry.Session})
@@ -207,21 +211,22 @@ func (m *Machine) derive(c *candidate) {
 	}
 }
 
-// outlastsElection reports whether c still holds a term although its procedure no longer has an election. New calls then
-// follow the invocation policy. c keeps the term until the calls delivered in it have ended, so that the next election waits
-// for them.
+// outlastsElection reports whether c is still the elected callee although its procedure no longer needs an election. New
+// calls then follow the invocation policy. c stays elected until the calls delivered in its term have ended, so that the
+// next election waits for them.
 func (c *candidate) outlastsElection() bool {
 	return c.phase.holds() && c.next.Term != 0 && !c.list.Held
 }
 
-// needsNoSeat reports whether c's local state can be freed: c is a standby without timers or requests, and its procedure
-// either follows the election of a service or has no election.
+// needsNoSeat reports whether c's local election state can be freed: c is a standby without timers or lease requests, and
+// its procedure either has no election or is covered by its service's election.
 func (m *Machine) needsNoSeat(c *candidate) bool {
 	rests := c.next.Service != "" || (!c.next.Declared && !c.list.Held)
 	return rests && c.phase == Standby && !c.next.Left && c.wakesAt.IsZero() && c.pollsAt.IsZero() && len(c.requests) == 0
 }
 
-// store publishes c.next in c's record if the two differ, and reports whether they did.
+// store writes the new election state c.next to c's replicated registration if the state has changed, and reports whether it
+// has.
 func (m *Machine) store(c *candidate) bool {
 	if c.next == *c.entry.Standing() {
 		return false
@@ -238,7 +243,8 @@ func (m *Machine) put(c *candidate) {
 	c.entry = c.list.FindSession(m.self, c.entry.Session)
 }
 
-// advance makes at most one phase transition for c, in the cycle from Standby to HandedOver.
+// advance makes at most one transition in c's election cycle: from standby through collecting votes to active, and through a
+// handover back to standby.
 func (m *Machine) advance(c *candidate) {
 	holder := holderOf(c.list)
 	former := c.former
@@ -253,9 +259,10 @@ func (m *Machine) advance(c *candidate) {
 		m.regroup(c)
 	case c.phase == Claiming && m.isOutdated(c):
 		m.resign(c)
-	case c.phase.holds(): // two are active, as after a partition, and c must yield
+	case c.phase.holds(): // two instances are active, as after a network partition, and c must yield
 		m.endCallsOfLostTerm(c)
-		// A router that has forgotten its peers does not notice that it was cut off, so restart failbackAfter here.
+		// A router that has dropped its peers does not notice that it was partitioned from them, so restart c's wait for a
+		// failback here.
 		m.restartFailbackWait(c)
 		m.resign(c)
 	case holder != nil, !m.mayClaim(c):
@@ -265,15 +272,16 @@ func (m *Machine) advance(c *candidate) {
 	default:
 		m.countVotes(c)
 	}
-	// A registration that has yet to join its service's election keeps c.former, so that it has priority there.
+	// If the procedure is about to join a service, keep c.former, which gives the previously active session priority in the
+	// service's election.
 	if c.former == former && m.ServiceFor(c.key) == "" {
 		c.former = nil
 	}
 }
 
-// End ends the local registration or candidacy e of the procedure or service p. An active instance stays listed until its
+// End withdraws the local callee e from the procedure or service p. An active instance stays in the callee list until its
 // handover is over. away is true if the router tells the session to reconnect elsewhere; an instance that may return then
-// stays listed, and keeps its position in the order of succession.
+// stays in the list too, and keeps its position in the take-over order.
 func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
 	s := *e.Standing()
 	s.Left = true
@@ -288,8 +296,8 @@ func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
 	m.host.Put(record, e.Handle)
 }
 
-// Revive reuses the record of an ended registration for a new registration of the same session. position is its new position
-// in the order of succession, behind all other candidates.
+// Revive reactivates e, an ended registration that is still in the callee list, when the same session registers again.
+// position is its new position in the take-over order, behind all other callees.
 func (m *Machine) Revive(p *registry.Procedure, e *registry.Entry, position uint64) {
 	c := m.candidate(p, e)
 	c.next.Left = false
@@ -300,7 +308,7 @@ func (m *Machine) Revive(p *registry.Procedure, e *registry.Entry, position uint
 	m.store(c)
 }
 
-// Candidacies returns the services in whose elections a local session is a candidate.
+// Candidacies returns the services for which a local session takes part in the election of the active instance.
 func (m *Machine) Candidacies(session wamp.ID) (services []Key) {
 	s := m.sessions[session]
 	if s == nil {
@@ -314,7 +322,8 @@ func (m *Machine) Candidacies(session wamp.ID) (services []Key) {
 	return services
 }
 
-// HasLeftRecords reports whether this router still publishes an ended registration, because other routers need its record.
+// HasLeftRecords reports whether this router still replicates a registration that has ended, as it does during the callee's
+// handover or reconnection.
 func (m *Machine) HasLeftRecords() bool {
 	for key, el := range m.elections {
 		for session := range el.seats {

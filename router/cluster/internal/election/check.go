@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Check returns an error if an invariant of this router does not hold. Tests call it between steps. It reads all state.
+// Check returns an error if this router's election state violates an invariant. It scans all state, and is meant for tests
+// to call between two passes of the control loop.
 func (m *Machine) Check() error {
 	errs := []error{m.violation, m.ledger.Check(), m.checkTimers()}
 	for _, key := range sortedKeys(m.elections) {
@@ -56,7 +57,8 @@ func (m *Machine) checkElection(el *election) error {
 	return nil
 }
 
-// checkSeat verifies that the local record e is consistent with its candidate's phase.
+// checkSeat verifies that the election state which other routers see for the local callee e agrees with the callee's local
+// phase.
 func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
 	s := el.seats[e.Session]
 	if s == nil {
@@ -86,8 +88,8 @@ func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
 	return m.checkMembership(el.key, e)
 }
 
-// checkMembership verifies that a registration gets calls through its service's election only if the active instance was
-// elected for a set of procedures that contains procedure.
+// checkMembership verifies that, if e belongs to the active instance of a service, procedure is among the procedures for
+// which that instance was elected.
 func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 	id := e.Standing().Service
 	if id == "" || e.Left() {
@@ -101,8 +103,8 @@ func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 	return nil
 }
 
-// checkOneTerm verifies that the session of own is not active for any procedure in two elections at once. t is the set of
-// procedures that own claims or serves, or nil for a standby.
+// checkOneTerm verifies that the session of own is not the elected callee of any procedure in two elections at once. t is
+// the set of procedures of own's term, or nil for a standby.
 func (m *Machine) checkOneTerm(own tenure.Record, t *tenure.ScopeState) error {
 	isActive := func(r tenure.Record) bool { return r.Session == own.Session && r.Phase.Holds() && r.Term != 0 }
 	if !isActive(own) {

@@ -24,7 +24,8 @@ func (m *Machine) mayClaim(c *candidate) bool {
 	switch {
 	case !c.entry.Eligible(), m.ServiceFor(c.key) != "", c.key.IsService() && c.declared == nil:
 		return false
-	// Procedures that are now declared elsewhere would get calls although the routers' votes do not cover them.
+	// The session has registrations that an edit has moved out of this service. They would get calls although the routers'
+	// votes do not cover them.
 	case m.rosters[c.key][c.entry.Session].hasMisplaced():
 		return false
 	case c.former == nil && m.nextOf(c.list) != c.entry:
@@ -35,8 +36,8 @@ func (m *Machine) mayClaim(c *candidate) bool {
 }
 
 // isPreceded reports whether c must not ask for votes yet, because a session in another election has priority for some of
-// the same procedures. If so, c is woken when that session's claim or term changes. Sets of procedures that overlap the
-// argument except, which may be nil, are ignored.
+// the same procedures. If so, c is evaluated again when that session's state changes. resumes is true if c was active and
+// only needs a new term. Competitors whose procedures overlap except, which may be nil, are ignored.
 func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.ScopeState) bool {
 	strict := m.needsMajority(c.list)
 	isAhead := func(other tenure.Record) bool {
@@ -67,13 +68,13 @@ func precedes(t tenure.Record, e *registry.Entry, resumes bool) bool {
 	return cmp.Or(cmp.Compare(t.Position, e.Place()), cmp.Compare(t.Session, e.Session)) < 0
 }
 
-// beginClaim moves the standby c to phase Claiming with a new term, and records why it is to become active.
+// beginClaim starts the vote on making the standby c the active instance in a new term, and records the cause of the change.
 func (m *Machine) beginClaim(c *candidate) {
 	t := standing.Tenure{Scope: m.declaredScope(c.key), Horizon: max(m.host.Horizon(c.key), c.entry.Place(), c.entry.Stamp)}
 	predecessor := c.list.Predecessor(c.entry)
 	switch {
 	case c.former != nil:
-		t.Cause = standing.Recovered // this cause gives the claim priority; see CalleeList.Next
+		t.Cause = standing.Recovered // this cause puts c ahead of the standbys; see CalleeList.Next
 		t.Pinned = c.former.Pinned
 		t.Forced = c.former.Forced
 		t.Horizon = c.former.Horizon
@@ -85,8 +86,9 @@ func (m *Machine) beginClaim(c *candidate) {
 	case predecessor != nil:
 		t.Cause = predecessor.Standing().Handover
 		t.Pinned = t.Cause == standing.Switchover
-		// After an edit, the successor may lack procedures that were not required when it was named, so copy Forced from the
-		// predecessor. Routers of link protocol 6 do not set that field.
+		// Forced means that a switchover knowingly chose an instance that lacks procedures. After an edit, c may lack
+		// procedures that were not required when it was chosen, so copy the flag from the replaced instance. Routers with
+		// link protocol 6 do not set it there.
 		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < protocol.Scopes
 		t.Forced = t.Pinned && c.next.Incomplete && (predecessor.Standing().Forced || isOlder)
 	default:
@@ -107,7 +109,7 @@ func (m *Machine) beginClaim(c *candidate) {
 	m.enter(c, Claiming)
 }
 
-// countVotes advances c's claim, and makes c active once it has enough votes.
+// countVotes requests and tallies the routers' votes for c, and makes c the active instance once it has enough.
 func (m *Machine) countVotes(c *candidate) {
 	progress, term := m.ledger.Count(c.id(), m.host.Relinking(c.list))
 	switch progress {
@@ -138,7 +140,7 @@ func (m *Machine) onVote(from *registry.Member, v *Vote) {
 // successorWait has passed. The timeout also covers a successor that was active too briefly for this router to see it.
 func (m *Machine) awaitSuccessor(c *candidate) {
 	deadline := c.phaseSince.Add(successorWait)
-	if needsFailback(c) { // successorWait begins only when c's lease has expired
+	if needsFailback(c) { // the successor's timeout begins only when c's lease has expired
 		if m.ownLease(c) != nil {
 			c.leasedAt = m.now
 			m.pollAfter(c, pollInterval)
@@ -154,9 +156,9 @@ func (m *Machine) awaitSuccessor(c *candidate) {
 	m.wakeAt(c, deadline)
 }
 
-// needsFailback reports whether c, in phase HandedOver, is a preferred instance that has ended and must wait for
-// failbackAfter if it restarts. Its record must then keep naming the successor, or the instance would win the election by
-// its rank after each crash. A draining router does not keep the record for this purpose.
+// needsFailback reports whether c is a preferred instance that has ended and handed over, and must wait for
+// failover.failbackAfter if it restarts. Its ended registration must then keep naming the successor, or the restarted
+// instance would be elected again after each crash. It is false at a draining router.
 func needsFailback(c *candidate) bool {
 	if !c.next.Left || c.next.Away || c.pool || c.entry.Member.Draining.Load() {
 		return false

@@ -32,21 +32,22 @@ import (
 // is no delay if no instance is active.
 const compareDelay = 100 * time.Millisecond
 
-// comparison is the result of the last comparison of the instances of a service.
+// comparison is the result of comparing the instances of a service by the procedures that they have registered.
 type comparison struct {
-	// best holds, for each health level, the best procedure counts among the eligible candidates that are at least that
-	// healthy.
+	// best holds, for each health level, the highest counts of registered procedures among the instances that could become
+	// active and are at least that healthy.
 	best [succession.Lost + 1]coverage
 	// challengers holds the standbys that have a better set of procedures than the active instance. challenged is that
 	// instance's session.
 	challengers map[wamp.ID]challenge
 	challenged  wamp.ID
-	// compareAt is when the next comparison is due, or zero.
+	// compareAt is when the instances' registered procedures are compared next, or zero if no comparison is scheduled.
 	compareAt time.Time
 }
 
-// coverage counts an instance's required procedures: listed is how many of them the manifest lists, and served is how many
-// of them the most recently active instance has served.
+// coverage measures how completely an instance implements its service. Of the non-optional procedures that it has
+// registered, listed counts those named in the WampService, and served counts those that the most recently active instance
+// registered too.
 type coverage struct{ listed, served int }
 
 func (a coverage) less(b coverage) bool {
@@ -94,11 +95,12 @@ func (m *Machine) compare(el *election, list *registry.CalleeList) {
 	m.comparePermissions(el)
 }
 
-// leastRank returns the rank (degree of preference) that a candidate needs for its procedures to be expected of the others.
-// With roundrobin or random, that is the highest rank of a healthy candidate.
+// leastRank returns how strongly an instance must be preferred for its procedures to set the standard for the other
+// instances. In a load-balanced service, that is the highest preference rank of a healthy instance. Other services have no
+// minimum.
 func (m *Machine) leastRank(el *election, list *registry.CalleeList) (rank int) {
 	if !m.isPool(el.key) {
-		return math.MinInt // a rank can be negative; see demoteIfFailing
+		return math.MinInt // an instance that keeps failing has a negative preference rank
 	}
 	for i := range list.Entries {
 		e := &list.Entries[i]
@@ -135,8 +137,8 @@ func (m *Machine) isRestartOfFailedRelease(el *election, e *registry.Entry) bool
 	return t.hasFailed(m.now) && r.has(t.procedure) && !r.registeredAt.Before(t.failedAt) && m.now.Sub(r.registeredAt) < t.probationTime()
 }
 
-// coverageOf counts e's required procedures. Registrations that were refused under the policy single count both as listed
-// and as served, because other routers know only their number.
+// coverageOf counts how many of the service's expected procedures the instance e has registered. Registrations that were
+// refused under the policy single are added to both counts of the result, because other routers know only their number.
 func (m *Machine) coverageOf(el *election, e *registry.Entry) coverage {
 	r := m.rosters[el.key][e.Session]
 	s := m.declared[el.key]
@@ -233,8 +235,8 @@ func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, nee
 			earlier.Gained = 0
 		}
 	}
-	// With the policy single, each instance may lack procedures only because the other has registered them, so allow for
-	// refused registrations.
+	// With the policy single, an instance may lack a procedure only because the other instance registered it first, so allow
+	// for refused registrations.
 	gains := func(d succession.Difference) bool { return d.Gained > holder.Standing().Refused && d.Lost <= refused }
 	restores := gains(listed) || (listed.Lost <= refused && gains(earlier))
 	t := &el.history.trial
@@ -245,7 +247,7 @@ func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, nee
 		return since.Add(t.probationTime()), true
 	case !restores:
 		return since.Add(probationTime), true
-	case !hasMore: // give the standby time to register the holder's other procedures
+	case !hasMore: // give the standby time to register the active instance's other procedures
 		return other.grewAt.Add(registerPause), true
 	}
 	return since, true

@@ -17,7 +17,8 @@ import (
 type ejection struct {
 	// pending is true if the active instance was ejected for failing calls at some time while the current handover was due.
 	pending bool
-	// procedures holds the service's procedures for which the active instance was ejected.
+	// procedures holds the procedures for which the active instance was ejected, because it failed several of their calls in
+	// a row.
 	procedures map[Key]struct{}
 }
 
@@ -46,7 +47,8 @@ func (c *candidate) health() (succession.Health, standing.Cause) {
 	return succession.Health(handicap), cause
 }
 
-// hasEjectedProcedure reports whether standby has registered a procedure for which the active instance c was ejected.
+// hasEjectedProcedure reports whether standby has registered a procedure for which the active instance c was ejected after
+// failing its calls.
 func (m *Machine) hasEjectedProcedure(c *candidate, standby *registry.Entry) bool {
 	return slices.ContainsFunc(sortedKeys(c.ejection.procedures), m.rosters[c.key][standby.Session].has)
 }

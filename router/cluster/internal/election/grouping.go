@@ -14,21 +14,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A procedure either has its own election, or follows the election of its service. In a service's election each session has
-// one record, called its candidacy, and the records of the session's procedures refer to the service. So a take-over changes
-// two records, however many procedures there are.
+// A procedure's active callee is elected either for that procedure alone, or for its whole service. In a service's election
+// each session has one extra replicated entry, called its candidacy, and the session's registrations only refer to the
+// service. So a take-over changes two entries, however many procedures there are.
 //
 // The set of procedures that an instance was elected for never changes, and a registration moves to another election only
 // while its session is neither collecting votes nor active for it. So when an edit changes the set, the active instance
 // hands over to itself: see regroup.
 
-// service holds a service's procedures according to this router's declarations, and the roles of its instances.
+// service holds the procedures of a WampService as this router knows it, and the roles with which its instances have logged
+// in.
 type service struct {
 	scope   Scope
 	encoded cbor.ByteString
-	// listed are the procedures that the declarations name by their exact URI.
+	// listed holds the service's procedures that are configured by their exact URI, not by a pattern.
 	listed []Key
-	// pool is true if all instances get calls. The election then only decides which instance may take the lease.
+	// pool is true if the service is load-balanced, so that all instances get calls. The election then only decides which
+	// instance runs the background job.
 	pool bool
 	// roles holds every role that an instance of the service has logged in with. It survives edits of the declarations.
 	roles map[string]struct{}
@@ -43,8 +45,8 @@ func isPoolPolicy(invoke registry.Policy) bool {
 	return invoke == registry.RoundRobin || invoke == registry.Random
 }
 
-// isPooled reports whether the callee e of a declared procedure shares the calls, by roundrobin or random. With enforcement
-// Require, a callee keeps the policy that it registered with after an edit of invoke.
+// isPooled reports whether the callee e of a declared procedure is load-balanced, by roundrobin or random. If the resource
+// has enforcement: Require, a callee keeps the policy that it registered with, even after spec.invoke is edited.
 func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 	d := m.table.Declaration(procedure)
 	if d.Override {
@@ -53,8 +55,8 @@ func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 	return isPoolPolicy(e.Invoke)
 }
 
-// Declare updates all elections after the declarations in the registry have changed. procedures lists the registered
-// procedures that have or had a declaration, in a fixed order.
+// Declare updates all elections after the WampServices or WampProcedures in the registry have changed. procedures lists the
+// registered procedures that such a resource covers or covered, in a fixed order.
 func (m *Machine) Declare(procedures []*registry.Procedure) {
 	m.declared = m.readServices()
 	m.regroupHistories()
@@ -65,8 +67,8 @@ func (m *Machine) Declare(procedures []*registry.Procedure) {
 		for i := range list.Entries {
 			e := &list.Entries[i]
 			m.noteRoster(p, nil, e)
-			// A session leaves a service's election if none of its registrations refers to the service. So the registrations
-			// of a former pool must be evaluated first, to add that reference.
+			// A session leaves a service's election if none of its registrations refers to the service. The registrations of
+			// a service that was load-balanced until now lack that reference, so evaluate them first to add it.
 			if e.Member == m.self && !list.Open() && m.serviceHeldFor(p.Key, e) != "" {
 				m.agenda.moving = append(m.agenda.moving, seatKey{p.Key, e.Session})
 			}
@@ -120,7 +122,8 @@ func (m *Machine) readServices() map[Key]*service {
 	return all
 }
 
-// declaresElection reports whether failover or traffic is declared for key, so that its records need election state.
+// declaresElection reports whether spec.failover or spec.traffic is set for the procedure or service key, so that its
+// registrations need election state.
 func (m *Machine) declaresElection(key Key) bool {
 	d := m.table.Declaration(key)
 	return d != nil && (d.Failover != nil || d.Traffic != nil)
@@ -181,8 +184,8 @@ func (m *Machine) hasPoolIn(c *candidate, scope Scope) bool {
 	return slices.ContainsFunc(scope.Procedures, open) || slices.ContainsFunc(scope.Patterns, open)
 }
 
-// declaredScope returns the encoded set of procedures that this router declares for a service's election, or "" for any
-// other election.
+// declaredScope returns the encoded set of procedures that a service has in this router's configuration, or "" if election
+// is not the key of a configured service.
 func (m *Machine) declaredScope(election Key) cbor.ByteString {
 	s := m.declared[election]
 	if s == nil {
@@ -191,8 +194,8 @@ func (m *Machine) declaredScope(election Key) cbor.ByteString {
 	return s.encoded
 }
 
-// isOutdated reports whether the declarations have changed the set of procedures that c claims or holds: its procedure has
-// joined a service, or its service has other procedures now.
+// isOutdated reports whether a configuration change has altered the set of procedures for which c is elected or collecting
+// votes: its procedure has joined a service, or its service has other procedures now.
 func (m *Machine) isOutdated(c *candidate) bool {
 	if !c.key.IsService() {
 		return m.ServiceFor(c.key) != ""
@@ -220,8 +223,8 @@ func (m *Machine) electionHeldBy(session wamp.ID, procedure Key) Key {
 	return Key{}
 }
 
-// deriveGroup sets c.next.Service, the service whose election decides for the registration c, and makes c's session a
-// candidate in that election.
+// deriveGroup attaches the registration c to the service that its procedure belongs to, so that it gets calls only while its
+// session is that service's active instance. It sets c.next.Service, and enters the session in the service's election.
 func (m *Machine) deriveGroup(c *candidate) {
 	s := &c.next
 	wanted := cmp.Or(m.serviceHeldFor(c.key, c.entry), m.ServiceFor(c.key))
@@ -269,7 +272,8 @@ func (m *Machine) deriveGroup(c *candidate) {
 		joined.next.Unreachable = true
 		m.store(joined)
 	}
-	// Registrations join the service in any order, and the earliest one determines the session's position.
+	// A session's registrations join the service in any order. The oldest determines the session's position in the take-over
+	// order.
 	if joined.phase == Standby && c.entry.Stamp < joined.entry.Place() {
 		joined.next.Place = c.entry.Stamp
 		m.store(joined)
@@ -281,14 +285,14 @@ func (m *Machine) deriveGroup(c *candidate) {
 	c.former = nil
 }
 
-// ensureCandidacy returns the candidate of callee's session in the election of the service key, and creates it if needed. A
-// new candidate is ordered by position, such as the session's position in its previous service, or by callee's stamp if
-// position is 0.
+// ensureCandidacy enters callee's session in the election of the service key if needed, and returns its state there.
+// position sets a new candidate's position in the take-over order, for example to carry it over from another service. If it
+// is 0, the sequence number of callee's registration is used.
 func (m *Machine) ensureCandidacy(key Key, callee *registry.Entry, position uint64) *candidate {
 	c := m.find(key, callee.Session)
 	switch {
 	case c == nil:
-		invoke := registry.First // with single, and in a pool, the candidates are ordered as with first
+		invoke := registry.First // all policies but last prefer the oldest instance
 		if m.table.Declaration(key).Invoke == registry.Last {
 			invoke = registry.Last
 		}
@@ -333,8 +337,8 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 	return false
 }
 
-// holderOf returns the elected callee of list, or nil. If the procedure follows a service's election, the service's active
-// instance is returned only if its registration in list refers to that service.
+// holderOf returns the elected callee of list, or nil. For a procedure of a service, it returns the active instance's
+// registration only once that registration has been attached to the service.
 func holderOf(list *registry.CalleeList) *registry.Entry {
 	holder := list.Holder()
 	if holder == nil || !list.Tenure(holder).Phase.Holds() {
@@ -349,8 +353,8 @@ func hasPriority(c *candidate) bool {
 	return c.next.Cause == standing.Recovered || c.list.Predecessor(c.entry) != nil
 }
 
-// awaitsIncumbents reports whether an unelected callee, whose router lacks the declaration, still serves a procedure of c's
-// service. It checks the given procedure and the procedures that the manifest lists.
+// awaitsIncumbents reports whether a procedure of c's service is still served by an unelected callee, whose router has not
+// received the WampService yet. It checks the given procedure and the procedures that the WampService lists.
 func (m *Machine) awaitsIncumbents(c *candidate, procedure Key) bool {
 	s := m.declared[c.key]
 	hasIncumbent := func(key Key) bool {
@@ -360,8 +364,8 @@ func (m *Machine) awaitsIncumbents(c *candidate, procedure Key) bool {
 	return s != nil && (hasIncumbent(procedure) || slices.ContainsFunc(s.listed, hasIncumbent))
 }
 
-// regroup ends c's term, and lets its session claim the elections in which its procedures are declared now. These claims
-// have priority over standbys, so the same instance stays active, in a new term.
+// regroup ends c's term, and has its session stand for election again, for its procedures as they are configured now. The
+// session has priority over standbys, so the same instance stays active, in a new term.
 func (m *Machine) regroup(c *candidate) {
 	former := c.next.Tenure
 	if c.phase == Claiming {
@@ -373,8 +377,9 @@ func (m *Machine) regroup(c *candidate) {
 	if m.isOutdated(c) || former.Term == 0 {
 		former.Horizon = max(former.Horizon, m.latestPosition(c))
 	}
-	// Evaluate in this step the session's other elections that the edit merges into the same service. A registration cannot
-	// join a service while its session is active there for the old set of procedures, and would be unclaimed until then.
+	// Evaluate at once the session's other elections that the edit merges into the same service. A registration cannot join
+	// a service while its session is active there for the old set of procedures, and a standby could take its procedure in
+	// the meantime.
 	for _, t := range m.partners(c) {
 		if t.Has(func(partner tenure.Record) bool { return partner.Session == session }) {
 			m.agenda.moving = append(m.agenda.moving, seatKey{t.Election(), session})
@@ -391,8 +396,8 @@ func (m *Machine) regroup(c *candidate) {
 	m.agenda.moving = append(m.agenda.moving, seatKey{c.key, session})
 }
 
-// latestPosition returns the largest position or stamp among the candidates of c's election, and among the callees of c's
-// procedures. A callee with a larger value has registered later than all of them.
+// latestPosition returns the largest registration sequence number or take-over position among the candidates of c's election
+// and the callees of c's procedures. A callee with a larger value has registered later than all of them.
 func (m *Machine) latestPosition(c *candidate) (latest uint64) {
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
 		list := m.list(key)
@@ -464,9 +469,9 @@ func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
 	return slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Has(works) })
 }
 
-// isBlockedByPartner reports whether a call handler of c waits for a procedure that another instance was elected for but has
-// not registered, while an edit merges the procedures of both into one service. Another callee can answer that call only
-// when that instance's term has ended.
+// isBlockedByPartner detects a deadlock while an edit merges the procedures of c and another active instance into one
+// service. It reports whether a call handler of c waits for a procedure that the other instance was elected for but has not
+// registered. No callee can answer that call until the other instance's term has ended.
 func (m *Machine) isBlockedByPartner(c *candidate) bool {
 	if !m.isOutdated(c) || !m.workOf(c).Calling {
 		return false

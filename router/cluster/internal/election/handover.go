@@ -29,7 +29,8 @@ import (
 // and any other handover proceeds. A handover continues when the ejection that caused it expires; see ejection.go.
 
 const (
-	// defaultFinishWithin applies to procedures that declare no failover.
+	// defaultFinishWithin is how long a handover waits for the active callee's open calls if the procedure has no failover
+	// settings.
 	defaultFinishWithin = 20 * time.Second
 	// callbacksAfter is how long a handover waits before it assumes that the active instance's open calls are blocked on a
 	// call back into that instance. Most handovers have ended by then.
@@ -92,8 +93,9 @@ func (m *Machine) advanceHolder(c *candidate) {
 	}
 }
 
-// noteDue starts or ends the wait for the long calls of the active instance c, depending on whether a handover is due. If
-// none is due, it clears the causes of the last handover, and a pending Leave stops waiting for this election.
+// noteDue records whether the active instance c is to be replaced, and starts or ends the wait for its long-running calls
+// accordingly. If no handover is due, it forgets the causes of the last handover, and a session that is shutting down stops
+// waiting for this election.
 func (m *Machine) noteDue(c *candidate, next handoverPlan, due bool) {
 	if due && canRunOut(c, next) {
 		m.joinRunOut(c, next)
@@ -109,8 +111,8 @@ func (m *Machine) noteDue(c *candidate, next handoverPlan, due bool) {
 	}
 }
 
-// complete performs the last step of a handover: the active instance c names its successor, claims a new term, or becomes a
-// standby.
+// complete performs the last step of a handover: the active instance c names its successor, stands for election again in a
+// new term, or becomes a standby.
 func (m *Machine) complete(c *candidate, next handoverPlan) {
 	m.endCalls(c)
 	switch {
@@ -152,21 +154,22 @@ func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 		return handoverPlan{cause: CauseOfLeaving(c.entry)}, true
 	case c.ineligible.barred, c.ineligible.drained && m.drainsAll(c):
 		return handoverPlan{cause: standing.InstanceDrained}, true
-	// A callee that is active without having been elected claims a term, unless it is only waiting to hand over for a
-	// switchover or drain.
+	// A callee that is active without having been elected now stands for election, unless it is only waiting to hand over
+	// for a switchover or drain.
 	case s.Term == 0:
 		return handoverPlan{regroups: true}, !s.Switching && !c.ineligible.drained
 	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.ListsPending:
-		// Another callee was active in a larger term on the other side of a partition, so fencing would reject c's term for
-		// ever. c claims a new term, but not while a router has yet to send its registrations: they may show that the other
-		// callee is still active, and it would then stay so.
+		// Another callee was active in a larger term on the other side of a network partition, so fencing would reject c's
+		// term for ever. c seeks a new term, but not while a router has yet to send its registrations: they may show that
+		// the other callee is still active, and it would then stay so.
 		return handoverPlan{regroups: true, cause: standing.Recovered}, true
 	}
 	return handoverPlan{regroups: true}, c.declared == nil && m.ownLease(c) != nil
 }
 
-// drainsAll reports whether this router's declarations drain all other candidates as well as c. If they do not, a standby
-// can be marked as drained only because its router has different declarations, and c serves until the routers agree.
+// drainsAll reports whether spec.traffic, as this router knows it, drains all standbys as well as the active instance c. If
+// it does not, a standby can be marked as drained only because its router has another version of the spec, and c serves
+// until the routers agree.
 func (m *Machine) drainsAll(c *candidate) bool {
 	return c.list.Find(func(e *registry.Entry) bool {
 		if e == c.entry || e.Left() || e.Standing().Barred || !e.Member.Up.Load() {
@@ -228,7 +231,7 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 			}
 			standby := instanceOf(e, i)
 			standby.Requested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
-			standby.Settled = standby.Settled && c.declared != nil // no failback without a declaration: c may be preferred too
+			standby.Settled = standby.Settled && c.declared != nil // no failback without failover settings: c may be preferred too
 			standby.Supersedes = m.supersedes(c, e)
 			if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
 				covered := m.coverageOf(c.election, e)
@@ -292,7 +295,8 @@ func CauseOfLeaving(e *registry.Entry) standing.Cause {
 func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason succession.Reason) string {
 	forced := c.switchover != nil && c.switchover.force
 	repairs := reason == succession.Healthier && m.hasEjectedProcedure(c, standby)
-	if reason.NeedsAllProcedures() && !forced && !repairs && !c.pool { // a pool loses no procedure when its job moves
+	// A handover in a load-balanced service moves only the background job, so no procedure can be lost.
+	if reason.NeedsAllProcedures() && !forced && !repairs && !c.pool {
 		missing := m.missing(c, standby)
 		if len(missing) > 0 {
 			return fmt.Sprintf("it has not registered %q", missing[0].URI)
@@ -331,8 +335,8 @@ func (m *Machine) mayProceed(c *candidate, next handoverPlan) bool {
 	return m.mayStopJob(c, next)
 }
 
-// mayPause reports whether the handover may start holding back new calls: the job has stopped, and no long call has begun
-// meanwhile.
+// mayPause reports whether the handover from the active instance c may start holding back new calls: c's background job has
+// stopped, and no long-running call has begun meanwhile.
 func (m *Machine) mayPause(c *candidate, next handoverPlan) bool {
 	switch {
 	case m.awaitsJob(c):
@@ -440,9 +444,9 @@ func (m *Machine) workOf(c *candidate) contract.Work {
 	return work
 }
 
-// openWorkOf returns the open calls of c. A call that has ended for its caller may still be running, so it is included for
-// another finishWithin. Where the invocation policy chooses the callee, as in a pool, a handover pauses no calls, and waits
-// only while calls that carry a term are open.
+// openWorkOf returns the open calls of the callee c that matter to a handover. A call that has ended for its caller may
+// still be running, so it is included for another failover.finishWithin. If the invocation policy chooses the callee, as
+// with load balancing, the result is empty unless a call that c received as the elected callee is still open.
 func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	ended := m.now.Add(-c.finishWithin())
 	scope := tenure.ScopeOf(c.key)
@@ -471,15 +475,15 @@ func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	return contract.Work{}
 }
 
-// sessionWork sums up a session's open calls over all elections in which it is in phase Finishing. These elections are
-// handed over together, since their calls may depend on each other.
+// sessionWork sums up a session's open calls over all services and procedures whose handover is waiting for these calls to
+// finish. They are handed over together, since their calls may depend on each other.
 type sessionWork struct {
 	contract.Work
 	callbacks bool // true if the session still accepts calls from other services
 }
 
-// workOfSession returns the open calls of c's session in all elections that it is finishing. The result is cached until Run
-// returns.
+// workOfSession returns the open calls of c's session in all services and procedures whose handover is waiting for calls to
+// finish. The result is cached until Run returns.
 func (m *Machine) workOfSession(c *candidate) sessionWork {
 	session := c.entry.Session
 	all, known := m.cache.work[session]
@@ -514,8 +518,8 @@ func (m *Machine) setCallbacks(c *candidate, gets bool) {
 
 // needsCallbacks reports whether the active instance c, while it finishes its calls for a handover, should accept calls from
 // other services, because its open calls may be waiting for them. WAMP does not say which call caused another, so unrelated
-// calls get through as well. To limit them, an election whose own calls are blocked accepts callbacks later, and none are
-// accepted in the second half of the timeout.
+// calls get through as well. To limit them, none are accepted in the second half of the timeout, and a service whose own
+// handlers are blocked accepts them later than the session's other services.
 func (m *Machine) needsCallbacks(c *candidate) bool {
 	waited := m.now.Sub(c.phaseSince)
 	limit := c.finishWithin()
@@ -528,7 +532,7 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	if r != nil {
 		opensAt = min(limit, longcalls.MaxFullPause) / 8
 	}
-	if r != nil && !r.pausesAll { // after MaxFullPause, c returns to phase Active anyway
+	if r != nil && !r.pausesAll { // after MaxFullPause, c goes back to serving calls anyway
 		closesAt = min(closesAt, longcalls.MaxFullPause)
 	}
 	if c.next.Left || waited < callbacksAfter || waited >= closesAt {

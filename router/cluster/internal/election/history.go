@@ -22,11 +22,12 @@ const (
 	// less than the default time for which calls wait for a callee (hold), so that a call of a new procedure is still
 	// waiting then.
 	probationTime = 5 * time.Second
-	// probationFactor multiplies probationTime for each successor that has failed, up to maxProbationTime.
+	// probationFactor is the back-off factor for the time that a standby with additional procedures waits before it takes
+	// over. It applies once for each failure of that application release after a take-over, up to maxProbationTime.
 	probationFactor  = 4
 	maxProbationTime = 15 * time.Minute
-	// trialTime is the period after a take-over in which a failure of the new active instance increases the back-off for its
-	// application release.
+	// trialTime is how long an instance must be active to count as stable. If it fails earlier, instances of its application
+	// release wait longer before they take over again.
 	trialTime = 5 * time.Minute
 	// failureMemory is how long the router remembers that an instance failed soon after it became active.
 	failureMemory = 2 * maxProbationTime
@@ -43,11 +44,11 @@ type serviceHistory struct {
 	// change of served.
 	served        map[Key]struct{}
 	servedVersion uint64
-	// unregistered lists the procedures that the active instance has just unregistered, oldest first. They stay in served
-	// for registerPause, because an instance that stops unregisters its procedures one by one.
+	// unregistered lists the procedures that the active instance has just unregistered, oldest first. They still count as
+	// its procedures for a moment (registerPause), because an instance that stops unregisters its procedures one by one.
 	unregistered []unregistration
 	// earlier maps each procedure of previously active instances to the time when the last instance that served it was
-	// replaced. It is empty if complete is set.
+	// replaced. It is emptied once the active instance serves all expected procedures.
 	earlier map[Key]time.Time
 	// complete is true if the active instance has at some time served all procedures of the manifest and of its
 	// predecessors. It is cleared when another instance becomes active, and when an edit moves procedures here from another
@@ -158,7 +159,8 @@ func (m *Machine) noteNewHolder(el *election, list *registry.CalleeList, holder 
 	}
 }
 
-// regroupHistories moves the history entries of procedures that an edit has moved to another service.
+// regroupHistories is called after an edit may have moved procedures between services. If an active instance of the old
+// service has served such a procedure, the procedure is now expected of the new service's instances instead.
 func (m *Machine) regroupHistories() {
 	for _, key := range sortedKeys(m.elections) {
 		from := &m.elections[key].history
@@ -185,8 +187,9 @@ func (m *Machine) regroupHistories() {
 	}
 }
 
-// newHistoryOf returns the history of the service that now declares procedure, and whether that service has an active
-// instance. It returns nil if no service other than former declares the procedure.
+// newHistoryOf finds the service to which an edit has moved procedure from the service former. It returns that service's
+// history of served procedures, and whether it has an active instance. history is nil if no other service contains the
+// procedure.
 func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, held bool) {
 	key, s := m.declaredIn(procedure)
 	if s == nil || key == former {
@@ -217,7 +220,8 @@ func (h *serviceHistory) rememberServed(now time.Time) {
 	}
 }
 
-// forgetEarlier stops expecting the procedures that no active instance has served for earlierProcedureTTL.
+// forgetEarlier forgets the procedures of instances that were replaced at least earlierProcedureTTL ago, so that the active
+// instance is no longer expected to serve them.
 func (h *serviceHistory) forgetEarlier(now time.Time) {
 	maps.DeleteFunc(h.earlier, func(_ Key, at time.Time) bool { return now.Sub(at) >= earlierProcedureTTL })
 }
@@ -273,7 +277,8 @@ func (m *Machine) forgetUnregistered(el *election) {
 	}
 }
 
-// countServed returns how many of session's required procedures the most recently active instance has served.
+// countServed returns how many non-optional procedures session has in common with the service's most recently active
+// instance. r holds the procedures that session has registered, and caches the result.
 func (h *serviceHistory) countServed(session wamp.ID, r *roster) int {
 	if session == h.holder && !h.ended {
 		return r.required

@@ -8,10 +8,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// With selection by key, routers of every release choose the worker by its record's Identity, or by the stamp if Identity is
-// 0. Each registration has its own stamp, so the procedures of a service would send one key to different workers. Therefore
-// a worker publishes the same Identity for all its procedures, based on its instance name or else on its session id. Older
-// routers read that field too, and choose the same worker.
+// When calls are distributed by a key, routers of every release choose the callee by the Identity of its registration, or by
+// the registration's sequence number if Identity is 0. Each registration has its own number, so the procedures of a service
+// would send one key to different instances. Therefore an instance publishes the same Identity for all its procedures, based
+// on its instance name or else on its session id. Older routers read that field too, and choose the same instance.
 
 // sharesKeys reports whether c is a callee of a service's procedure whose calls are distributed among the callees by a key.
 func (m *Machine) sharesKeys(c *candidate) bool {
@@ -22,14 +22,14 @@ func (m *Machine) sharesKeys(c *candidate) bool {
 	return d != nil && d.Service != "" && d.Selection == registry.ByKey
 }
 
-// sessionIdentity returns the identity of a worker without a unique instance name. It is even, whereas identities made from
-// names are odd.
+// sessionIdentity returns the number by which calls with a key are assigned to a callee that has no unique instance name. It
+// is even, whereas the numbers derived from names are odd.
 func sessionIdentity(session wamp.ID) uint64 { return uint64(session) << 1 }
 
-// hasOlderNamesake reports whether an older worker has the same instance name and principal as c. It compares the ages of
+// hasOlderNamesake reports whether an older callee has the same instance name and principal as c. It compares the ages of
 // sessions, because processes that start together can register each procedure in a different order. It ignores whether the
-// other worker currently uses the name: an older router compares registrations, and the two workers would pass the name back
-// and forth.
+// other callee is currently treated as the name's owner: routers of earlier releases compare the ages of registrations, and
+// the two callees would pass the name back and forth.
 func (m *Machine) hasOlderNamesake(c *candidate) bool {
 	return slices.ContainsFunc(c.list.Named(c.instance), func(e *registry.Entry) bool {
 		return e.Standing().Principal == c.principal && !e.Left() && e.Member.Up.Load() && m.joinedBefore(e, c.entry)

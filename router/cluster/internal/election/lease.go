@@ -17,16 +17,17 @@ import (
 // Package tenure decides whether a callee may have the lease.
 
 const (
-	// defaultLeaseDuration applies where the declaration has none.
+	// defaultLeaseDuration is how long the lease for a background job lasts if failover.leaseDuration is not set.
 	defaultLeaseDuration = 5 * time.Second
-	// maxLeaseRequests is how many lease requests of a session may wait for one election.
+	// maxLeaseRequests limits a session's unanswered lease requests for one service or procedure.
 	maxLeaseRequests = 16
-	// maxJobs limits the job names that are stored per session, since a service's pattern allows any number of names. See
-	// hasRequestedJob and admitJob.
+	// maxJobs limits how many background jobs are tracked per session. A job is named by a procedure URI, and a service with
+	// a URI pattern allows any number of them.
 	maxJobs = 1024
 )
 
-// LeaseRequest is the request of a session of this router for the lease of a procedure, or of the procedure's service.
+// LeaseRequest is a local session's request to take or renew a lease, the time-limited permission to run the background job
+// of Procedure or of its service.
 type LeaseRequest struct {
 	Procedure Key
 	Session   wamp.ID
@@ -37,7 +38,8 @@ type LeaseRequest struct {
 	Age time.Duration
 }
 
-// Grant answers a LeaseRequest. control.Leased has the same fields, and describes them.
+// Grant answers a LeaseRequest: whether the session may run its background job, in which term and for how long.
+// control.Leased has the same fields, and describes them.
 type Grant struct {
 	Error     *registry.Error
 	Held      bool
@@ -47,7 +49,7 @@ type Grant struct {
 	Exclusive bool
 }
 
-// Answer pairs a lease request with its result. The host must call Done with Grant.
+// Answer pairs a lease request with its result. The router delivers the result by calling Done with Grant.
 type Answer struct {
 	Request LeaseRequest
 	Grant   Grant
@@ -57,15 +59,18 @@ type Answer struct {
 // leaseState holds a local candidate's pending lease requests and its last renewal.
 type leaseState struct {
 	requests []*leaseRequest
-	// lastGrants maps each running job to the last answer that it was sent. A job is identified by the procedure in its
-	// requests. After a merge of services, a callee can have several jobs in one election, which share the lease.
+	// lastGrants maps each running background job to the answer to its last lease request. A job is identified by the
+	// procedure in its requests. After a merge of services, a callee can have several jobs in one service, which share the
+	// lease.
 	lastGrants map[Key]Grant
-	// endsAt is the latest time at which the last lease renewal expires at the callee. It is reset when watchExpiry has
-	// acted on it. A request that waits for the callee to regain a majority of the votes extends endsAt like a renewal.
+	// endsAt is the latest time at which the lease expires at the callee. Shortly before, watchExpiry checks whether the
+	// callee hangs, and resets endsAt. A renewal request extends endsAt even while it waits for the callee to regain a
+	// majority of the routers' votes.
 	endsAt time.Time
 	// duration is the lease duration of the last renewal.
 	duration time.Duration
-	// leasedAt is when a successor was last seen to wait for this lease. See awaitSuccessor.
+	// leasedAt is when this instance was last seen to still hold the lease after it had handed over. Its successor's time to
+	// become active counts from then.
 	leasedAt time.Time
 }
 
@@ -136,7 +141,8 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 	}
 }
 
-// serveNow serves c's lease requests. If c's election has queued work, c is queued too, unless its requests have priority.
+// serveNow processes c's lease requests at once if possible. If c's election has queued work, the requests wait for that
+// work, unless c's background job is running or may start.
 func (m *Machine) serveNow(c *candidate) {
 	switch {
 	case !c.election.queued:
@@ -173,13 +179,14 @@ func (m *Machine) deriveHolder(key Key, session wamp.ID) {
 	}
 }
 
-// Release ends the session's job for procedure, and releases the lease when its last job ends. If no lease request has named
-// procedure, all jobs under the lease end. Pending requests of the ended jobs are refused, so that they do not take the
-// lease again.
+// Release records that session has stopped the background job named by procedure, and releases the lease when its last job
+// has stopped. If the session never requested a lease under that name, all its jobs under the lease end. Pending requests of
+// the ended jobs are refused, so that they do not take the lease again.
 func (m *Machine) Release(procedure Key, session wamp.ID) {
 	elections := []Key{m.ElectionOf(procedure, session)}
 	switch {
-	// Do not search for overlaps: a service's key with an empty scope would overlap the whole realm.
+	// Do not search for other elections with the same procedures: for a service's key, that search would match the whole
+	// realm.
 	case procedure.IsService():
 		elections = []Key{procedure}
 	case !m.hasLease(elections[0], session):
@@ -209,8 +216,9 @@ func (s *session) hasRequestedJob(procedure Key) bool {
 	return named || (len(s.jobs) == maxJobs && !procedure.IsService())
 }
 
-// admitJob reports whether c may request the lease for job. If c already runs maxJobs other jobs, the jobs with an expired
-// lease are dropped. If c is still at the limit, it must have registered the job's procedure.
+// admitJob enforces the limit of maxJobs background jobs, and reports whether c may request the lease for job. At the limit,
+// it first forgets the jobs whose lease has expired. If that frees nothing, a new job must be named after a procedure that c
+// has registered.
 func (m *Machine) admitJob(c *candidate, job Key) bool {
 	if len(c.lastGrants) < maxJobs || c.lastGrants[job].Held {
 		return true
@@ -219,8 +227,8 @@ func (m *Machine) admitJob(c *candidate, job Key) bool {
 	return len(c.lastGrants) < maxJobs || m.list(job).FindSession(m.self, c.entry.Session) != nil
 }
 
-// Retire asks the jobs of a session to stop, because the router is about to send the session away. It reports whether the
-// session still has a lease.
+// Retire asks a session's background jobs to stop, because the router is about to tell the session to reconnect elsewhere.
+// It reports whether the session still holds a lease for a job.
 func (m *Machine) Retire(id wamp.ID) (leased bool) {
 	s := m.session(id)
 	if !s.retiring {
@@ -242,13 +250,13 @@ func (m *Machine) mustStop(c *candidate) bool {
 	return c.phase != Active || c.next.Left || m.sessions[c.entry.Session].retiring
 }
 
-// mayLease reports whether a job of a candidate may take or renew the lease now.
+// mayLease reports whether the instance c may now take or renew the lease for the background job named by procedure.
 func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 	last := c.lastGrants[procedure]
 	switch {
 	case !c.phase.holds() || c.next.Term == 0 || c.list.Holder() != c.entry:
 		return false
-	case last.Held && last.Term != c.next.Term: // the job of the former term has to stop first
+	case last.Held && last.Term != c.next.Term: // the background job that began in an earlier term has to stop first
 		return false
 	case !m.mayRunJob(c, procedure):
 		return false
@@ -265,7 +273,7 @@ func (m *Machine) isOverdue(c *candidate) bool {
 	switch {
 	case c.handoverSince.IsZero():
 		return false
-	case c.switchover != nil: // without force, the switchover fails instead
+	case c.switchover != nil: // a switchover without force fails at its deadline, and the job runs on
 		return c.switchover.force && !m.now.Before(c.switchover.deadline)
 	}
 	return m.now.Sub(c.handoverSince) >= c.finishWithin()
@@ -275,7 +283,7 @@ func (m *Machine) isOverdue(c *candidate) bool {
 func (m *Machine) serveLease(c *candidate) {
 	c.requests = slices.DeleteFunc(c.requests, func(r *leaseRequest) bool {
 		if m.ElectionOf(r.Procedure, r.Session) != c.key && !m.table.Flaw.Is(flaw.RequestStays) {
-			m.answer(r, Grant{Duration: r.duration}) // the next request finds the new election
+			m.answer(r, Grant{Duration: r.duration}) // the procedure has moved to another election, which the next request finds
 			return true
 		}
 		grant, final := m.grant(c, r)
@@ -297,7 +305,8 @@ func (m *Machine) serveLease(c *candidate) {
 	m.watchExpiry(c)
 }
 
-// recordGrant stores grant as the last answer to job, or forgets job if grant does not hold the lease.
+// recordGrant stores grant as the answer to the last lease request of a background job, or forgets the job if the lease was
+// refused.
 func (s *leaseState) recordGrant(job Key, grant Grant) {
 	if !grant.Held {
 		delete(s.lastGrants, job)
@@ -323,8 +332,8 @@ func (m *Machine) refuseRequests(s *seat, of func(job Key) bool) {
 	})
 }
 
-// grant renews the lease for a request if it may, and returns the answer that the request would get. final is false while
-// that answer must not be sent, because the renewal waits for the other routers.
+// grant renews c's lease for the request r if that is allowed, and returns the answer for the callee. final is false while
+// that answer must not be sent, because other routers have yet to confirm the renewal.
 func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool) {
 	exclusive := c.list.Exclusive && (!m.isPool(c.key) || m.needsMajority(c.list))
 	grant = Grant{Duration: r.duration, Exclusive: exclusive}
@@ -337,7 +346,7 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 	// may last long enough.
 	if m.ledger.Suspended(c.id()) && m.mayRunJob(c, r.Procedure) {
 		if r.renewal == (tenure.Renewal{}) {
-			c.endsAt = m.now.Add(r.duration) // the callee has asked, so the end of its last renewal is no sign that it hangs
+			c.endsAt = m.now.Add(r.duration) // the callee has asked to renew, so an expiry is no sign that it hangs
 		}
 		return grant, m.now.Sub(r.askedAt) >= r.duration
 	}
@@ -355,7 +364,7 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 	}
 	confirmed := m.ledger.Confirmed(c.id(), r.renewal)
 	if !confirmed && m.now.Sub(r.renewedAt) >= min(tenure.VoteWait, r.duration/4) {
-		r.renewal = tenure.Renewal{} // the renewal is sent again, since a link may have lost it
+		r.renewal = tenure.Renewal{} // send the renewal to the other routers again, since a broken connection may have lost it
 	}
 	if !confirmed && m.now.Sub(r.askedAt) >= r.duration {
 		return grant, true

@@ -10,13 +10,15 @@ import (
 
 // announcedLeave tracks the handovers of a session that has announced that it is about to stop.
 type announcedLeave struct {
-	// elections holds the elections that the session has yet to hand over. When it is empty, done is called and set to nil.
+	// elections holds the services and procedures that the stopping session has yet to hand over. When it is empty, done is
+	// called and set to nil.
 	elections map[Key]struct{}
 	done      func()
 }
 
-// Leave starts a handover in every election in which the local session id is active and has a successor. Afterwards done is
-// added to Out.Callbacks. Leave returns false, and does nothing, if an earlier Leave of the session is still in progress.
+// Leave is called when the local session id announces that it will stop. It starts a handover of each service and procedure
+// for which the session is active and has a successor. When they are over, done is added to Out.Callbacks. Leave returns
+// false, and does nothing, if an earlier Leave of the session is still in progress.
 func (m *Machine) Leave(id wamp.ID, done func()) bool {
 	s := m.session(id)
 	if s.departure != nil && s.departure.done != nil {
@@ -39,8 +41,8 @@ func (m *Machine) isLeaving(id wamp.ID) bool {
 	return s != nil && s.departure != nil
 }
 
-// yieldsToLeave reports whether the active instance c is replaced because it has announced that it will stop. With the
-// policy single, a standby can register the procedures only after c has unregistered them.
+// yieldsToLeave reports whether the instance c should give way to a standby because it has announced that it will stop. It
+// is false with the policy single, where a standby can register the procedures only after c has unregistered them.
 func (m *Machine) yieldsToLeave(c *candidate) bool {
 	return m.isLeaving(c.entry.Session) && c.declared != nil && m.table.Declaration(c.key).Invoke != registry.Single
 }
@@ -50,8 +52,8 @@ func (m *Machine) isLeavingStandby(c *candidate) bool {
 	return m.yieldsToLeave(c) && !c.phase.holds() && c.next.Service == "" && !c.list.Open() && c.list.Held
 }
 
-// noteHandedOver stops a pending Leave of the session id from waiting for the election key, which was handed over or has no
-// successor. It completes the Leave if no election remains.
+// noteHandedOver records that the stopping session id need no longer wait for the handover of key, which is over or has no
+// successor. If no handover remains, it queues the callback that was passed to Leave.
 func (m *Machine) noteHandedOver(key Key, id wamp.ID) {
 	if !m.isLeaving(id) {
 		return

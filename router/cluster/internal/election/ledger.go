@@ -12,15 +12,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file connects the machine to its tenure.Ledger, which has the votes, terms and leases.
+// This file connects the election state machine to its tenure.Ledger, which keeps the votes, terms and leases.
 
-// VoteLife is how long a router must keep a peer's records after the links to that peer broke.
+// VoteLife is how long a router must keep a disconnected peer's registrations, because the peer may still rely on this
+// router's votes for them.
 const VoteLife = tenure.VoteLife
 
 // Scope is a set of procedures.
 type Scope = tenure.Scope
 
-// ledgerHost implements tenure.Host, whose comments describe the methods.
+// ledgerHost lets the tenure.Ledger, which keeps the votes and leases, query the Machine, send messages and set timers.
+// tenure.Host describes the methods.
 type ledgerHost struct{ m *Machine }
 
 func (h ledgerHost) Peers() []*registry.Member { return h.m.host.Peers() }
@@ -60,7 +62,7 @@ func (h ledgerHost) LeaseChanged(election Key) {
 	h.m.Wake(election)
 }
 
-// id returns the key that identifies c in the tenure.Ledger.
+// id returns the election and session of c, the key under which its votes and lease are kept.
 func (c *candidate) id() tenure.Seat { return tenure.Seat{Election: c.key, Session: c.entry.Session} }
 
 // noteTenure reports the change of a candidate from old to next to the ledger of votes, terms and leases. Either entry may
@@ -80,26 +82,29 @@ func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next 
 	}
 }
 
-// scopeStateOf returns the state of the set of procedures that e claims or holds in election, or nil if e is a standby.
+// scopeStateOf returns the set of procedures for which the callee e is elected or collecting votes, with their election
+// state. It returns nil if e is a standby.
 func (m *Machine) scopeStateOf(election Key, e *registry.Entry) *tenure.ScopeState {
 	_, t := m.ledger.TenureOf(tenure.Seat{Election: election, Session: e.Session}, e.Member)
 	return t
 }
 
-// waitFor schedules c to be evaluated again when a claim or term for the set of procedures t changes, or t's lease ends.
+// waitFor schedules c to be evaluated again when the election state of the procedures t changes, or their lease ends. It
+// does not block.
 func waitFor(t *tenure.ScopeState, c *candidate) { t.Await(c.id()) }
 
-// Votes returns the binding votes for the local candidate e, and the number of routers of which they must be a majority.
-// Call routing checks both before each call.
+// Votes returns the other routers' votes for the elected local callee e, and the number of routers of which it needs a
+// majority. Call routing checks that majority before each call.
 func (m *Machine) Votes(election Key, e *registry.Entry) (votes []registry.Vote, electorate *atomic.Int64) {
 	holder := tenure.Seat{Election: election, Session: e.Session}
 	return m.ledger.Votes(holder), m.ledger.Electorate(holder)
 }
 
-// NoteList must be called when another router's list of records has arrived, which implies that its leases have arrived too.
+// NoteList must be called when another router's full list of registrations has arrived, which implies that its leases have
+// arrived too.
 func (m *Machine) NoteList() { m.ledger.NoteList() }
 
-// hasLease reports whether a session has the lease of an election.
+// hasLease reports whether session holds the lease to run the background job of the service or procedure election.
 func (m *Machine) hasLease(election Key, session wamp.ID) bool {
 	lessee, t := m.ledger.LeaseOf(election)
 	return t != nil && lessee == session

@@ -4,10 +4,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A record's flags Drained and Exclusive are each set for several causes, because routers of all releases understand these
-// flags. This file keeps the causes apart. Code that depends on one cause must check that cause, not the flag.
+// The replicated flags Drained and Exclusive of a registration are each set for several causes, because routers of all
+// releases understand these flags. This file keeps the causes apart. Code that depends on one cause must check that cause,
+// not the flag.
 
-// ineligibility holds the reasons why a candidate must not become active. describe recomputes it in each evaluation.
+// ineligibility holds the reasons why an instance must not become active. It is recomputed each time that the instance is
+// evaluated.
 type ineligibility struct {
 	// drained is true if spec.traffic gives the instance no calls.
 	drained bool
@@ -17,7 +19,8 @@ type ineligibility struct {
 	leaving bool
 }
 
-// applies reports whether any reason is set. The result is published as the record's flag Drained.
+// applies reports whether the instance must not become active, for any reason. Other routers see the result as the flag
+// Drained.
 func (i ineligibility) applies() bool { return i != ineligibility{} }
 
 // isMarkedIneligible reports whether e's router has published that e must not become active, for any reason.
@@ -25,8 +28,8 @@ func isMarkedIneligible(e *registry.Entry) bool { return e.Standing().Drained }
 
 func (m *Machine) ineligibilityOf(c *candidate) ineligibility {
 	return ineligibility{
-		// A drained active instance must finish its calls too, so it may still temporarily claim a procedure that they wait
-		// for.
+		// A drained active instance must finish its calls too, so it may still temporarily take over a procedure that these
+		// calls wait for.
 		drained: !c.list.Open() && c.mainElection == nil && m.drains(c.key, c.instance, c.authID),
 		barred:  m.isBarred(c),
 		leaving: m.isLeavingStandby(c),
@@ -40,14 +43,15 @@ type exclusiveness struct {
 	declared bool
 	// pool is true if the election chooses which instance of a load-balanced service runs the background job.
 	pool bool
-	// presumed is true if a lease has outlasted its declaration, so that a new candidate cannot know whether the lease's
-	// holder was exclusive.
+	// presumed is true if a lease is still valid after its failover settings were deleted. A new callee cannot know whether
+	// they had failover.exclusive, and assumes so.
 	presumed bool
-	// inherited is true if the candidate was exclusive when its failover declaration was deleted. The application still uses
-	// its terms for fencing. The flag is cleared when the election no longer continues for the candidate; see
+	// inherited is true if the callee was exclusive when its failover settings were deleted. The application still uses its
+	// terms for fencing. The flag is cleared when the callee goes back to being chosen by the invocation policy alone; see
 	// describeUndeclared.
 	inherited bool
 }
 
-// applies reports whether any reason is set. The result is published as the record's flag Exclusive.
+// applies reports whether the instance is exclusive for any reason, and so needs a majority of the routers' votes under the
+// partition policy Majority. Other routers see the result as the flag Exclusive.
 func (e exclusiveness) applies() bool { return e != exclusiveness{} }

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Message is a *VoteRequest, *Vote, *News or *LeaseAck. Unless the link breaks, messages between two routers arrive in
-// order, and after the sender's earlier record changes.
+// Message is an election message between routers: a *VoteRequest, *Vote, *News or *LeaseAck. Unless the connection breaks,
+// messages arrive in order, and after the sender's earlier registration changes.
 type Message any
 
 // Envelope is a message with its receiver.
@@ -18,24 +18,26 @@ type Envelope struct {
 	Message Message
 }
 
-// The messages that package tenure defines.
+// The messages with which routers request votes, vote, and acknowledge lease renewals.
 type (
 	VoteRequest = tenure.VoteRequest
 	Vote        = tenure.Vote
 	LeaseAck    = tenure.LeaseAck
 )
 
-// News carries the election state that is not part of any record: the lease, the largest term, and the positions of lost
-// instances. The names of its fields are part of the protocol.
+// News is a message between routers with the election state that belongs to no registration: the lease, the largest term,
+// and the take-over positions of disconnected instances. The names of its fields are part of the protocol.
 type News struct {
 	Election Key
-	// LargestTerm and Places are sent on new links only.
+	// LargestTerm is the largest term in which the election has had an active callee. Places holds the take-over positions
+	// of disconnected instances. Both are sent only to a newly connected router.
 	LargestTerm uint64
 	Places      []RememberedPosition `cbor:",omitempty"`
 	// Replicas is the cluster size that the sender assumes; see control/quorum.go. It is part of this message because
 	// routers before 0.6.0 ignore unknown fields, but not unknown messages.
 	Replicas int `cbor:",omitempty"`
-	// The remaining fields carry a tenure.LeaseNews. Serial is 0 if the message has no lease.
+	// The remaining fields announce that a lease was taken, renewed or released; see tenure.LeaseNews. Serial is 0 if the
+	// message has no lease.
 	Session      wamp.ID
 	Term, Serial uint64
 	Remaining    time.Duration
@@ -71,8 +73,8 @@ func (m *Machine) Receive(from *registry.Member, message Message) {
 	}
 }
 
-// Greeting returns the messages that bring a newly connected router up to date on terms, leases and remembered positions.
-// They must be sent ahead of this router's list of records.
+// Greeting returns the messages that bring a newly connected router up to date on terms, leases and the take-over positions
+// of disconnected instances. They must be sent ahead of this router's list of registrations.
 func (m *Machine) Greeting() (messages []Message) {
 	if m.ledger.EndedTerm() != 0 {
 		messages = append(messages, &Vote{Ended: m.ledger.EndedTerm()})

@@ -13,23 +13,25 @@ import (
 // is barred: it never becomes active. An active instance whose registration was revoked for lack of permission gets no
 // lease, but keeps getting the calls of its other procedures until a standby has more procedures.
 
-// permission holds the restrictions on a local candidate that follow from its session's role.
+// permission holds the missing permissions that keep a local instance from becoming active, and limits how often its
+// registrations are revoked.
 type permission struct {
 	bar bar
-	// revokeAt is the earliest time at which revokeIfOutdone may revoke the candidate's registrations again.
+	// revokeAt is the earliest time at which this standby's registrations may be revoked again, to free them for the active
+	// instance under the policy single.
 	revokeAt time.Time
 }
 
-// bar names the required procedures that a candidate's role may not register, which keeps the candidate from becoming
-// active. Either field may be zero.
+// bar explains why an instance must not become active: it names required procedures of the service that the instance's role
+// may not register. Either field may be zero.
 type bar struct {
-	// declared is a procedure in the manifest that the candidate's role may not register, or a pattern of the service that
-	// the realm grants to another role. comparePermissions recomputes it each time.
+	// declared is an entry of the WampService that this instance's role may not register: a procedure, or a pattern that the
+	// realm grants to another role. comparePermissions recomputes it each time.
 	declared Key
-	// registered is a forbidden procedure that an instance of another role has registered. It stays set after that
-	// registration ends, so that the less privileged role does not take over while that instance restarts. It is cleared
-	// when the role gets the permission, when the procedure becomes optional or leaves the service, and when the candidate
-	// is removed.
+	// registered is a procedure that this instance's role may not register, but that a more privileged instance of the same
+	// service has registered. It stays set after that registration ends, so that this instance does not take over while the
+	// other restarts. It is cleared when the role gets the permission, when the procedure becomes optional or leaves the
+	// service, and when this instance leaves.
 	registered Key
 }
 
@@ -87,7 +89,8 @@ func (m *Machine) comparePermissions(el *election) {
 
 func (m *Machine) isBarred(c *candidate) bool { return c.bar != bar{} }
 
-// mayRegister reports false if the role of a session is known to forbid a procedure.
+// mayRegister reports whether the role of session may register procedure. It is true if the session or the permissions are
+// unknown.
 func (m *Machine) mayRegister(session wamp.ID, procedure Key) bool {
 	info, ok := m.table.Sessions.Get(session)
 	return !ok || m.rules == nil || m.rules.MayRegister(procedure.Realm, info.AuthRole, procedure.Match, procedure.URI)
@@ -117,8 +120,8 @@ func (m *Machine) roleCovers(role string, s *service) bool {
 	return !slices.ContainsFunc(s.scope.Patterns, forbids) && !slices.ContainsFunc(s.scope.Procedures, forbids)
 }
 
-// MissingPermissions returns the required procedures and patterns of service that role may not register. With these
-// permissions, the role never keeps an instance from becoming active.
+// MissingPermissions returns the required procedures and patterns of service that role may not register. Granting them all
+// ensures that no instance with that role is kept from becoming active for lack of permission.
 func (m *Machine) MissingPermissions(service Key, role string) []Key {
 	s := m.declared[service]
 	if s == nil || m.rules == nil {
@@ -180,9 +183,10 @@ func (m *Machine) isOnlyProvider(s *service, role string) bool {
 	return role == s.holderRole && !slices.ContainsFunc(slices.Collect(maps.Keys(s.roles)), covers)
 }
 
-// findRegisteredBar returns a required procedure that an instance of another role has registered and session may not
-// register, or the zero value. It keeps the previous result, before, while that is still forbidden. The other role must be
-// allowed all of session's procedures. So if two roles are each allowed a different part, neither bars the other.
+// findRegisteredBar returns a required procedure that keeps session from becoming active, or the zero value. That is a
+// procedure which a more privileged instance of the service has registered, and which session may not register. The previous
+// result, before, is kept while session still lacks the permission. An instance is more privileged only if its role may also
+// register all of session's procedures. So two roles that are each allowed a different part do not exclude each other.
 func (m *Machine) findRegisteredBar(key Key, session wamp.ID, before Key) Key {
 	s := m.declared[key]
 	if before != (Key{}) && s.scope.Contains(before) && !slices.Contains(s.scope.Patterns, before) && m.forbids(session)(before) {
@@ -194,8 +198,8 @@ func (m *Machine) findRegisteredBar(key Key, session wamp.ID, before Key) Key {
 	for _, other := range slices.Sorted(maps.Keys(m.rosters[key])) {
 		isDenied := func(procedure Key) bool { return !m.mayRegister(other, procedure) }
 		if m.rosters[key][other].role != role && !slices.ContainsFunc(own, isDenied) {
-			// Skip procedures that the other role may not register either: they only show that an edit of the permissions
-			// has not reached all routers.
+			// Skip procedures that the other instance has registered although its role may not: they only show that an edit
+			// of the permissions has not reached all routers.
 			procedures = append(procedures, slices.DeleteFunc(m.proceduresOf(key, other), isDenied)...)
 		}
 	}
@@ -231,7 +235,8 @@ func (m *Machine) noteRegistered(procedure Key, session wamp.ID) {
 	}
 }
 
-// mayRunJob reports whether the permissions of a candidate allow it the lease for the job of a procedure.
+// mayRunJob reports whether the permissions of the instance c allow it to run the background job that is named by the
+// procedure job.
 func (m *Machine) mayRunJob(c *candidate, job Key) bool {
 	for procedure := range m.sessions[c.entry.Session].revoked {
 		service, _ := m.declaredIn(procedure)

@@ -7,15 +7,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 )
 
-// Phase is the state of a candidate at its own router.
+// Phase is a local session's stage in the cycle from standby to active instance and back.
 type Phase uint8
 
-// The phases, in the order in which a candidate passes them.
+// The phases, in the order in which an instance passes them when it is elected and later replaced.
 const (
 	Standby    Phase = iota
-	Claiming         // the candidate's router collects votes for a new term
+	Claiming         // the instance's router collects votes to make it active
 	Active           // the elected instance gets the calls, and may take the lease
-	Stopping         // its background job is asked to stop; calls are still delivered
+	Stopping         // the active instance is asked to stop its background job, and still gets calls
 	Finishing        // the instance finishes its open calls; new calls wait
 	HandedOver       // the replaced instance waits until its successor is active
 )
@@ -23,17 +23,17 @@ const (
 // phaseRule holds the properties of a phase and its legal transitions.
 type phaseRule struct {
 	name string
-	// published is the phase that other routers see in the record. They see Stopping as Active.
+	// published is the phase that is reported to other routers. They see Stopping as Active.
 	published standing.Phase
 	// next are the phases that may follow.
 	next []Phase
-	// handsOver is true if a handover is in progress in this phase. namesSuccessor is true if the record must name a
-	// successor.
+	// handsOver is true if a handover is in progress in this phase. namesSuccessor is true if the instance's replicated
+	// state must name the next active instance.
 	handsOver, namesSuccessor bool
 }
 
-// phases defines the legal transitions. In every phase but Standby, a record has a term, unless the callee was already
-// serving when its procedure got an election.
+// phases defines the legal transitions between election phases. In every phase but Standby, a callee has a term, unless it
+// was already serving when its procedure got an election.
 var phases = [...]phaseRule{
 	Standby:    {name: "Standby", published: standing.Standby, next: []Phase{Claiming, Active}},
 	Claiming:   {name: "Claiming", published: standing.Claiming, next: []Phase{Claiming, Active, Standby}},
@@ -48,7 +48,8 @@ func (p Phase) String() string { return phases[p].name }
 // holds reports whether a candidate in this phase is the active instance, including during its handover.
 func (p Phase) holds() bool { return phases[p].published.Holds() }
 
-// enter is the only function that changes the phase of a candidate.
+// enter moves c to the election phase to, and resets the state that belongs to the old phase. No other function changes the
+// phase.
 func (m *Machine) enter(c *candidate, to Phase) {
 	if !slices.Contains(phases[c.phase].next, to) && m.violation == nil {
 		m.violation = fmt.Errorf("%s: session %d went from %v to %v", c.key.URI, c.entry.Session, c.phase, to)
@@ -92,7 +93,7 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	m.enqueue(c.election)
 }
 
-// resign returns c to phase Standby, which ends its claim or term.
+// resign makes c a standby, so that it stops collecting votes or being the active instance.
 func (m *Machine) resign(c *candidate) {
 	if c.phase != Standby {
 		m.enter(c, Standby)

@@ -18,19 +18,21 @@ import (
 const (
 	// positionMemory is how long a disconnected instance's position in the order of succession is remembered.
 	positionMemory = time.Minute
-	// maxPositions limits how many positions of disconnected instances one election remembers.
+	// maxPositions limits for how many disconnected instances one election remembers the position in the take-over order.
 	maxPositions = 256
 )
 
-// instanceInfo identifies the instance behind a local candidate, and tracks its health and reconnection.
+// instanceInfo holds the instance name and principal of a local session in an election, and tracks its health and
+// reconnection.
 type instanceInfo struct {
 	instance, authID, principal string
 	identity                    uint64
-	// nameTaken is true if another principal used this preferred instance name first. It stays set when that principal's
-	// instance fails, so that an impostor gains no preference by the failure. It lasts as long as the candidate.
+	// nameTaken is true if this instance's name is in failover.prefer, but another principal used the name first. It stays
+	// set when that principal's instance fails, so that an impostor gains no preference by the failure. It is never cleared.
 	nameTaken    bool
 	healthySince time.Time
-	// closedAt is when the session ended after its router had sent it away. returnWithin counts from then.
+	// closedAt is when the session ended after its router had told it to reconnect elsewhere. The time to reconnect,
+	// failover.returnWithin, counts from then.
 	closedAt time.Time
 	// returnVersion is the first version of this router's replicated list of registrations in which the reconnected instance
 	// has its old position in the order of succession.
@@ -42,7 +44,8 @@ type instanceInfo struct {
 type RememberedPosition struct {
 	Instance, Principal string
 	Identity, Place     uint64
-	// Remaining is the time until the entry expires, which messages carry. until is the expiry on the local clock.
+	// Remaining is how much longer the position is remembered, as sent to other routers. until is the same expiry on the
+	// local clock.
 	Remaining time.Duration
 	until     time.Time
 }
@@ -52,8 +55,9 @@ func (m *Machine) nameOf(session wamp.ID) instanceInfo {
 	return instanceInfo{instance: instance, authID: authID, identity: identity, principal: m.table.PrincipalOf(session)}
 }
 
-// notePosition handles the removal of a candidate's record. If its router was lost or has sent it away, the instance may connect
-// again, so its position in the order of candidates is remembered. An instance that has left by itself loses that position.
+// notePosition is called when the callee e is removed from an election. If its router was lost or has told it to reconnect
+// elsewhere, its position in the take-over order is remembered for its return. An instance that has left by itself loses
+// that position.
 func (m *Machine) notePosition(el *election, list *registry.CalleeList, e *registry.Entry) {
 	s := e.Standing()
 	if !s.Returns || s.Service != "" || !list.Held {
@@ -79,7 +83,7 @@ func (m *Machine) rememberPosition(el *election, p RememberedPosition) {
 	}
 }
 
-// wakeNamesakes marks the local candidates with the same instance name as the changed record e for evaluation.
+// wakeNamesakes marks for evaluation the local callees that have the same instance name as the changed callee e.
 func (m *Machine) wakeNamesakes(el *election, list *registry.CalleeList, e *registry.Entry) {
 	if e.Standing().Instance == "" {
 		return
@@ -95,8 +99,8 @@ func isOlder(a, b *registry.Entry) bool {
 	return cmp.Or(cmp.Compare(a.Place(), b.Place()), cmp.Compare(a.Stamp, b.Stamp)) < 0
 }
 
-// deriveName sets the instance name and identity in c.next. If an older, reachable candidate has the same name and
-// principal, c gets no identity.
+// deriveName sets the instance name, and the hash that identifies the instance, in c's replicated state. If an older,
+// reachable callee has the same name and principal, the hash is 0, so that c is treated as unnamed.
 func (m *Machine) deriveName(c *candidate) {
 	if c.identity == 0 {
 		return
@@ -127,8 +131,9 @@ func (m *Machine) deriveName(c *candidate) {
 	}
 }
 
-// inheritPosition gives a reconnected instance its former position in the order of succession. It sets Returning until all
-// routers have the new record. The old record stays until then, or calls would go to another instance in between.
+// inheritPosition gives a reconnected instance its former position in the take-over order. It sets the flag Returning until
+// all routers have the new registration. The old registration stays until then, or calls would go to another instance in
+// between.
 func (m *Machine) inheritPosition(c *candidate) {
 	s := &c.next
 	if s.Identity == 0 {
@@ -156,7 +161,7 @@ func (m *Machine) inheritPosition(c *candidate) {
 	}
 }
 
-// returningEntry returns the record with which c's instance has registered again after it was sent away, or nil.
+// returningEntry returns the new registration that c's instance has made after it was told to reconnect elsewhere, or nil.
 func returningEntry(c *candidate) *registry.Entry {
 	var best *registry.Entry
 	for _, e := range c.list.Named(c.next.Instance) {
@@ -174,12 +179,13 @@ func (m *Machine) hasReturned(c *candidate) bool {
 	return e != nil && (!c.phase.holds() || len(m.missing(c, e)) == 0)
 }
 
-// awaitsReturn reports whether c's record must stay listed, because its instance was sent away and may still reconnect.
+// awaitsReturn reports whether c's ended registration must stay in the callee list, because its instance was told to
+// reconnect elsewhere and may still do so.
 func (m *Machine) awaitsReturn(c *candidate) bool {
 	if !c.next.Away {
 		return false
 	}
-	// The registration stays as long as the session's record in the service's election; see wakeAwayRecords.
+	// A procedure's ended registration stays as long as its session remains in the service's election; see wakeAwayRecords.
 	if c.next.Service != "" {
 		return m.list(serviceKey(c.key, c.next.Service)).FindSession(m.self, c.entry.Session) != nil
 	}
@@ -195,8 +201,8 @@ func (m *Machine) awaitsReturn(c *candidate) bool {
 	return !m.hasReturned(c) && m.now.Before(deadline)
 }
 
-// wakeAwayRecords is called when a session's record is removed from a service's election. It queues the session's ended
-// registrations, which were kept for its return, so that they are removed too.
+// wakeAwayRecords is called when a session is removed from a service's election. It queues the session's ended
+// registrations, which were kept in case the instance reconnected, so that they are removed too.
 func (m *Machine) wakeAwayRecords(service Key, candidacy *registry.Entry) {
 	r := m.rosters[service][candidacy.Session]
 	if r == nil || r.registered == len(r.procedures) {
@@ -207,7 +213,8 @@ func (m *Machine) wakeAwayRecords(service Key, candidacy *registry.Entry) {
 	}
 }
 
-// positionsOf returns the unexpired positions of el's disconnected instances, in the form that is sent to another router.
+// positionsOf returns the take-over positions that el still remembers for disconnected instances, in the form that is sent
+// to another router.
 func (m *Machine) positionsOf(el *election) (positions []RememberedPosition) {
 	for _, identity := range slices.Sorted(maps.Keys(el.positions)) {
 		p := el.positions[identity]

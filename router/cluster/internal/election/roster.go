@@ -19,23 +19,26 @@ const registerPause = time.Second
 // another router, since the instance must register them again there.
 type roster struct {
 	procedures map[Key]rosterEntry
-	// role is the session's role, or "" if it is unknown. It is kept here because records can outlast their session.
+	// role is the session's role, or "" if it is unknown. It is kept here because registrations can stay listed after their
+	// session has ended.
 	role string
-	// required counts the non-optional procedures that this router declares in the service. registered counts the procedures
-	// whose registration has not ended. misplaced counts the registered procedures that this router does not declare in the
-	// service.
+	// These fields count the session's procedures. required counts the non-optional procedures that belong to the service in
+	// this router's configuration. registered counts the registrations that have not ended, and misplaced those among them
+	// that do not belong to the service in that configuration.
 	required, registered, misplaced int
-	// listed counts the required procedures that the manifest names. patterns holds the prefix and wildcard registrations.
+	// listed counts the session's non-optional procedures that the WampService names by their exact URI. patterns holds the
+	// session's prefix and wildcard registrations.
 	listed   int
 	patterns map[Key]struct{}
-	// served caches how many of the required procedures the most recently active instance has served. It is valid while
-	// servedVersion equals serviceHistory.servedVersion.
+	// served caches how many non-optional procedures the session has in common with the service's most recently active
+	// instance. It is valid while servedVersion equals serviceHistory.servedVersion.
 	served        int
 	servedVersion uint64
-	// ejected maps each procedure for which the session is ejected to the end of the ejection.
+	// ejected maps each procedure for which routers skip the session, because it failed several calls in a row, to the time
+	// when that ends.
 	ejected map[Key]uint32
-	// grewAt is when a procedure was last added, which includes the rebuild after each edit of the declarations.
-	// registeredAt is the same, but ignores those rebuilds.
+	// registeredAt is when the session last registered a new procedure of the service. grewAt is the later of that time and
+	// the last configuration change, which rebuilds this set of procedures.
 	grewAt, registeredAt time.Time
 }
 
@@ -94,8 +97,8 @@ func (m *Machine) serviceOfRecord(procedure Key, e *registry.Entry) Key {
 	return key
 }
 
-// noteRoster updates a session's set of procedures in m.rosters when its record for p changes from old to next. Either may
-// be nil.
+// noteRoster updates the index of the procedures that each instance of a service has registered, when a registration of p
+// changes from old to next. Either may be nil.
 func (m *Machine) noteRoster(p *registry.Procedure, old, next *registry.Entry) {
 	var from, to Key
 	if old != nil {

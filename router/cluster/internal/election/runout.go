@@ -28,25 +28,27 @@ const (
 	// active instances when an edit merges their procedures into one service.
 	partnerTimeoutFactor = 3
 	// maxLateCall is how long a switchover waits for a call that the active instance received after the switchover was
-	// ordered. Without the wait for long calls, the successor would have received that call, so it is no reason to fail
-	// after finishWithin.
+	// ordered. The instance got that call only because it kept serving while older calls finished, so the usual timeout,
+	// finishWithin, does not make the switchover fail.
 	maxLateCall = 5 * time.Minute
 )
 
 // electionRunOut holds one election's settings and state for the run-out, the wait for long calls before a handover.
 type electionRunOut struct {
-	// since is when the handover became due. It is non-zero exactly while the election is in runOut.elections.
+	// since is when the handover became due. It is non-zero exactly while this election takes part in its session's wait for
+	// long-running calls.
 	since time.Time
-	// limit is the handover's timeout for a call. proceedsOnTimeout is true if the handover stops waiting for a call after
-	// limit.
+	// limit is how long an open call may delay the handover. proceedsOnTimeout is true if the handover then goes ahead
+	// although the call is still open.
 	limit             time.Duration
 	proceedsOnTimeout bool
 	// endsStreams is true if the handover ends streams that appear to be endless, instead of waiting for them.
 	endsStreams bool
-	// hurried is true if the session is about to stop, or a switchover is forced. optional is true for a failback that is
-	// not hurried.
+	// hurried is true if the session is about to stop, or a switchover is forced. optional is true if neither applies and
+	// the handover is only a failback to a preferred instance, which can wait.
 	hurried, optional bool
-	// stuck is true if a switchover has timed out waiting for a call. leaveRunOut clears it.
+	// stuck is true if a switchover has timed out waiting for an open call. It is cleared when the wait for long-running
+	// calls ends.
 	stuck bool
 }
 
@@ -68,8 +70,8 @@ func (s *seat) awaited(now time.Time, calls []longcalls.Call) []longcalls.Call {
 type runOut struct {
 	elections map[Key]struct{}
 	since     time.Time
-	// handle is used to inspect the open calls of the session, and realm is the name of its realm. finishWithin is the longest
-	// failover.finishWithin among the elections that have joined.
+	// handle is used to inspect the open calls of the session, and realm is the name of its realm. finishWithin is the
+	// longest failover.finishWithin among the services and procedures being handed over.
 	handle       registry.CalleeHandle
 	realm        string
 	finishWithin time.Duration
@@ -78,19 +80,21 @@ type runOut struct {
 	// allowed to stop the session's job. It is reset when the session goes back to serving, because a call has turned out to
 	// be long, or an instance whose procedures are merged into the same service still has long calls.
 	noLongCalls, begun bool
-	// paused holds the procedures whose new calls are held back, as their records publish. pausedSince is when the set last
-	// grew.
+	// paused holds the procedures whose new calls all routers hold back, so that their open calls can finish. pausedSince is
+	// when the set last grew.
 	paused      longcalls.Pauses
 	pausedSince time.Time
-	// pausesAll is true if the handover pauses all calls although long calls are still open; see lacksCallbacks. It is
-	// cleared when no procedure is paused, or the session goes back to serving.
+	// pausesAll is true if the handover pauses all calls although long-running calls are still open. These may need calls
+	// back into the instance, which older routers deliver only during such a full pause. It is cleared when no procedure is
+	// paused, or the session goes back to serving.
 	pausesAll bool
 	// hurried is true once an urgent handover has also paused the slow procedures that have no open call.
 	hurried bool
 	// heldUp is true if a call has delayed a failback beyond its time limit. The dealer then stops pausing a procedure
 	// briefly after each long call, which would slow down other calls to no purpose.
 	heldUp bool
-	// urgent is true if, at the last tick, any of the session's handovers was more than an optional failback.
+	// urgent is true if, at the last tick, the session had a handover that cannot be put off: any handover but a failback,
+	// or any at all if the session is about to stop.
 	urgent bool
 	// reportAt is when the calls that delay the handover are reported next.
 	reportAt time.Time
@@ -102,8 +106,8 @@ func canRunOut(c *candidate, next handoverPlan) bool {
 	return !unfit && !c.pool && !c.outlastsElection() && next.cause != standing.Recovered
 }
 
-// joinRunOut adds c's election to its session's wait for long calls, starts that wait if needed, and sets the limits for the
-// handover next.
+// joinRunOut makes the handover next wait for the long-running calls of the active instance c, and sets the timeouts for
+// that wait. All handovers of one session share the wait; the first starts it.
 func (m *Machine) joinRunOut(c *candidate, next handoverPlan) {
 	session := c.entry.Session
 	r := m.runOuts[session]
@@ -111,7 +115,8 @@ func (m *Machine) joinRunOut(c *candidate, next handoverPlan) {
 		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: longcalls.Pauses{}, reportAt: m.now.Add(longcalls.MaxFullPause)}
 		m.runOuts[session] = r
 		m.awaitGap(r, true)
-		// If long calls are open, the next tick evaluates them, after the session's other elections have joined.
+		// If long-running calls are open, the next tick decides how to wait for them. By then the session's other handovers
+		// have begun too.
 		r.noLongCalls = len(allWorkOf(r.handle, noTime).Long) == 0
 	}
 	add(&r.elections, c.key)
@@ -144,8 +149,8 @@ func (m *Machine) postponesFailback(c *candidate) bool {
 	return m.runOutOf(c) == nil || !r.noLongCalls
 }
 
-// leaveRunOut removes the election key from the session's wait for long calls. With the last election, the wait ends and the
-// paused procedures are resumed.
+// leaveRunOut stops the handover of key from waiting for the session's long-running calls. If no other handover of the
+// session waits for them, its paused procedures get calls again.
 func (m *Machine) leaveRunOut(s *seat, key Key, session wamp.ID) {
 	if s.runOut.since.IsZero() {
 		return
@@ -184,7 +189,8 @@ func (m *Machine) isPaused(c *candidate) bool {
 	return paused
 }
 
-// wakePaused queues the session's records of procedures for evaluation, which publishes whether they are paused.
+// wakePaused queues the session's registrations of procedures for evaluation, which tells the other routers whether to hold
+// back their new calls.
 func (m *Machine) wakePaused(realm string, session wamp.ID, procedures longcalls.Pauses) {
 	key := func(p longcalls.Procedure) Key { return Key{Realm: realm, Match: p.Match, URI: p.URI} }
 	order := func(a, b longcalls.Procedure) int { return compareKeys(key(a), key(b)) }
@@ -210,7 +216,8 @@ func (m *Machine) mayStopJob(c *candidate, next handoverPlan) bool {
 	return true
 }
 
-// hasRunOut reports whether c's session has no long call to wait for, or its calls are blocked until the handover completes.
+// hasRunOut reports whether the handover from c can stop waiting for long-running calls: none is open, or they cannot finish
+// until the handover completes.
 func (m *Machine) hasRunOut(c *candidate, next handoverPlan) bool {
 	r := m.runOutOf(c)
 	if r == nil || r.noLongCalls {
@@ -231,7 +238,8 @@ func (m *Machine) advanceRunOuts() {
 		s.Gap = work.Gap
 		open := longcalls.ByProcedure(m.awaitedCalls(r, session, work.Long), s.Waited)
 		before := maps.Clone(r.paused)
-		// The dealer has briefly paused p, whose last long call has just ended. Keep p paused until the job has stopped.
+		// The dealer briefly holds back new calls of p, whose last long-running call has just ended. Keep holding them back
+		// until the background job has stopped.
 		if p := s.Gap.Procedure; p != nil && r.begun && len(open) == 0 && !r.paused[*p] {
 			r.paused[*p] = false
 		}
@@ -259,8 +267,9 @@ func (m *Machine) advanceRunOuts() {
 	}
 }
 
-// lacksCallbacks reports whether a session may need callbacks that an older router holds back. Such a router passes them on
-// only in phase Finishing.
+// lacksCallbacks reports whether a session that is being handed over may need calls from other services in order to finish
+// its own calls, while a connected router is too old to deliver them to a paused procedure. Such a router delivers them only
+// in phase Finishing, when all procedures are paused.
 func (m *Machine) lacksCallbacks(session wamp.ID) bool {
 	isOlder := func(peer *registry.Member) bool {
 		return peer.Link.Load() != nil && peer.Protocol.Load() < protocol.PausedRecords
@@ -268,8 +277,8 @@ func (m *Machine) lacksCallbacks(session wamp.ID) bool {
 	return len(m.sessions[session].callbacks) > 0 && slices.ContainsFunc(m.host.Peers(), isOlder)
 }
 
-// situationOf combines all handovers of session into one longcalls.Situation. leased is true if the session holds the lease
-// of any of these elections.
+// situationOf combines the timeouts and urgency of all handovers of session, as input for deciding which procedures to
+// pause. leased is true if the session holds the lease for a background job in any of these elections.
 func (m *Machine) situationOf(r *runOut, session wamp.ID) (s longcalls.Situation, leased bool) {
 	s = longcalls.Situation{Waited: m.now.Sub(r.since), Optional: true}
 	for key := range r.elections {
@@ -328,9 +337,9 @@ func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []longcalls.Call)
 	return awaited
 }
 
-// pausingHolder returns the candidate through which session is the active callee of p, if that election takes part in r, the
-// wait for long calls. It returns nil otherwise, and for a procedure with roundrobin or random, which a handover does not
-// pause.
+// pausingHolder returns the state of session in the election that made it the active callee of p, if that election's
+// handover is waiting for long-running calls in r. It returns nil otherwise, and for a load-balanced procedure, which a
+// handover does not pause.
 func (m *Machine) pausingHolder(r *runOut, p longcalls.Procedure, session wamp.ID) *candidate {
 	procedure := Key{Realm: r.realm, Match: p.Match, URI: p.URI}
 	key := m.electionHeldBy(session, procedure)

@@ -50,7 +50,7 @@ func (m *Machine) countRefused(c *candidate) (count int) {
 		}
 	}
 	if count > 0 {
-		m.wakeAt(c, m.now.Add(registerPause)) // the count falls when the candidate stops asking
+		m.wakeAt(c, m.now.Add(registerPause)) // count again later, since refusals expire when the instance stops retrying
 	}
 	return count
 }

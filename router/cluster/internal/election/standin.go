@@ -8,15 +8,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// When an edit merges several elections into one service, the service gets a holder (an active instance) only after all old
-// holders have ended their terms. An old holder's calls or job may wait for a procedure of another merged election that has
-// no holder, which would be a deadlock. The old holder's session then temporarily claims that procedure's own election, as a
-// stand-in. The claim needs the usual votes. The stand-in's term contradicts the declarations from its start, so it is
-// merged like the others. A session also stands in for a procedure whose term it has ended ahead of the other holders, so
-// that no standby takes the procedure in the meantime.
+// When an edit merges several elections into one service, the service gets an active instance only after all previously
+// active instances have ended their terms. The calls or the job of such an instance may wait for a merged procedure that has
+// no active callee, which would be a deadlock. The instance then has itself elected for that single procedure, as a
+// temporary stand-in, with the usual votes. That term contradicts the configuration from its start, so it is merged like the
+// others. An instance also stands in for a procedure whose term it has ended ahead of the other instances, so that no
+// standby takes the procedure in the meantime.
 
-// appointStandIns makes c's session temporarily claim procedures that have no active callee, if c's calls or job may be
-// waiting for them while an edit changes c's service.
+// appointStandIns avoids a deadlock while an edit changes the service of the active instance c. If c's calls or background
+// job may be waiting for procedures that have no active callee, it makes c's session take them over temporarily.
 func (m *Machine) appointStandIns(c *candidate) {
 	if c.pool || !m.isOutdated(c) {
 		return
@@ -55,8 +55,8 @@ func (m *Machine) mayAwaitCall(c *candidate) bool {
 	return m.awaitsJob(c) || (c.phase == Finishing && m.workOfSession(c).Calling)
 }
 
-// proceduresAwaiting returns the procedures that c's session has registered in services, and its procedures that can join a
-// service only after c's term has ended.
+// proceduresAwaiting returns the procedures of c's session that may be without an active callee until c's term ends: its
+// procedures in services, and its procedures that can join a service only after that term.
 func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 	var found []Key
 	for _, service := range services {
@@ -77,9 +77,9 @@ func (m *Machine) isVacant(procedure Key) bool {
 	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.ScopeState) bool { return t.Has(holds) })
 }
 
-// replacedHolder returns the active candidate of c's session in another election, on whose behalf c temporarily claims a
-// procedure while services are merged. It returns nil if that candidate's term has ended, or its procedures match the
-// declarations again.
+// replacedHolder applies while services are merged and c's session temporarily takes over c's procedure. It returns the
+// session's state in the election that it is handing over for the merge. It returns nil if the session is no longer active
+// there, or the edit was undone.
 func (m *Machine) replacedHolder(c *candidate) *candidate {
 	holder := m.find(*c.mainElection, c.entry.Session)
 	if holder == nil || !holder.phase.holds() || !m.isOutdated(holder) {
@@ -88,8 +88,8 @@ func (m *Machine) replacedHolder(c *candidate) *candidate {
 	return holder
 }
 
-// deriveStandIn clears the mark that c claims a procedure only temporarily, during a merge of services, once that claim has
-// won or is no longer needed.
+// deriveStandIn ends c's attempt to take over a procedure temporarily during a merge of services, once the procedure has an
+// elected callee or the attempt is no longer needed.
 func (m *Machine) deriveStandIn(c *candidate) {
 	if c.mainElection == nil {
 		return
@@ -101,9 +101,9 @@ func (m *Machine) deriveStandIn(c *candidate) {
 	m.pollAfter(c, pollInterval)
 }
 
-// claimAsStandIn advances by one step c's temporary claim of a procedure during a merge of services. The claim counts as a
-// continuation of the session's ending term in another election, so that the session keeps its priority in the merged
-// service.
+// claimAsStandIn starts or continues the vote that lets c take over a procedure temporarily during a merge of services. The
+// new term counts as a continuation of the session's ending term in another election, so that the session keeps its priority
+// in the merged service.
 func (m *Machine) claimAsStandIn(c *candidate) {
 	holder := m.replacedHolder(c)
 	switch {
@@ -118,8 +118,9 @@ func (m *Machine) claimAsStandIn(c *candidate) {
 	}
 }
 
-// mayStandIn reports whether c may temporarily claim its procedure on behalf of holder, the same session's active candidate
-// in an election that is being merged. It ignores competing claims that are themselves waiting for holder.
+// mayStandIn reports whether c may ask for votes to take over its procedure temporarily during a merge of services. holder
+// is the same session in the election where it is still active. Competitors that are themselves waiting for holder's term to
+// end are ignored.
 func (m *Machine) mayStandIn(c, holder *candidate) bool {
 	claims := func(e *registry.Entry) bool { return e.Standing().Phase == standing.Claiming }
 	if !c.entry.Eligible() || (c.list.FindTenured(claims) != nil && m.nextOf(c.list) != c.entry) {

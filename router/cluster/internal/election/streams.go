@@ -17,10 +17,11 @@ import (
 
 const ejectedReason = "the stream was ended because its callee was ejected: open it again"
 
-// streamLimit returns how long a handover waits for a stream.
+// streamLimit returns how long a handover waits for a call with progressive results.
 func (s *seat) streamLimit() time.Duration { return max(s.runOut.limit, s.finishWithin()) }
 
-// givenUpStreams returns the streams among long calls that a handover no longer waits for.
+// givenUpStreams returns the ids of the calls with progressive results that a handover no longer waits for. They appear to
+// be endless, or such a call of the same procedure has exceeded the timeout.
 func (s *seat) givenUpStreams(now time.Time, calls []longcalls.Call) map[wamp.ID]bool {
 	if !s.runOut.endsStreams {
 		return nil

@@ -15,7 +15,7 @@ import (
 
 // Switchover is a user's request to make a standby the active instance. control.Switchover describes its fields.
 type Switchover struct {
-	// Number identifies the order in its Outcome.
+	// Number identifies this request. The Outcome that reports its result has the same number.
 	Number   uint64
 	Election Key
 	To       string
@@ -39,12 +39,12 @@ type Outcome struct {
 	Switched Switched
 }
 
-// switchover is the state of a running switchover from a local session. All its elections take each step of the handover
-// together.
+// switchover is the state of a user-requested handover from a local session to a standby. All services and procedures that
+// it covers take each step together.
 type switchover struct {
 	number   uint64
 	from, to wamp.ID
-	// elections lists the elections to hand over, beginning with the election that the order named.
+	// elections lists the services and procedures to hand over, beginning with the one that the user named.
 	elections []Key
 	// limit is the time for each step of the handover, and deadline the end of that time for the present step.
 	limit    time.Duration
@@ -95,8 +95,8 @@ func (m *Machine) CancelSwitchover(number uint64) {
 	}
 }
 
-// addOtherElections adds to o the elections in keys in which the same callee is active and the successor is a healthy
-// candidate. A service is handed over only as a whole.
+// addOtherElections extends the switchover o to the procedures and services in keys that have the same active callee, and
+// for which o's successor is a healthy standby. A service is handed over only as a whole.
 func (m *Machine) addOtherElections(o *switchover, keys []Key) {
 	for _, key := range keys {
 		list := m.list(key)
@@ -117,8 +117,8 @@ func (m *Machine) addOtherElections(o *switchover, keys []Key) {
 	}
 }
 
-// addToSwitchover adds the election of the active callee c to o. If c's procedure declares no failover, c first enters phase
-// Active without a term.
+// addToSwitchover makes the switchover o hand over the procedure or service of the active callee c. If c was never elected,
+// because its procedure has no failover settings, c first enters phase Active without a term.
 func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 	c.switchover = o
 	if c.phase == Standby {
@@ -141,7 +141,8 @@ func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 	}
 }
 
-// planSwitchover returns the active callee and the one with the given name, or an outcome with an error.
+// planSwitchover validates a switchover of key. It returns the active callee and its successor: the callee called name, or
+// the best standby if name is empty. outcome.Error is set if the switchover is not possible.
 func (m *Machine) planSwitchover(key Key, name string) (from, to *registry.Entry, outcome Switched) {
 	list := m.list(key)
 	subject := cmp.Or(key.ServiceID(), key.URI)
@@ -187,7 +188,8 @@ func (m *Machine) sameInstance(a, b *registry.Entry) bool {
 	return x.instance == y.instance && x.principal == y.principal
 }
 
-// holdersOf returns the outgoing session's candidates in those elections of the switchover o in which it is still active.
+// holdersOf returns the election state of the session that the switchover o replaces, for each of o's services and
+// procedures in which that session is still active.
 func (m *Machine) holdersOf(o *switchover) (holders []*candidate) {
 	for _, key := range o.elections {
 		c := m.find(key, o.from)
@@ -198,7 +200,8 @@ func (m *Machine) holdersOf(o *switchover) (holders []*candidate) {
 	return holders
 }
 
-// advanceSwitchovers makes one step of each switchover.
+// advanceSwitchovers moves each running switchover to its next stage if it is ready. It postpones the deadline of a
+// switchover that is waiting for long-running calls.
 func (m *Machine) advanceSwitchovers() {
 	for _, o := range m.switchovers {
 		r := m.runOuts[o.from]
@@ -305,7 +308,7 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
 	case overdue && leased && o.proceeds:
 		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
-	case overdue && !o.proceeds && !m.now.Before(o.deadline): // long calls would have postponed the deadline
+	case overdue && !o.proceeds && !m.now.Before(o.deadline): // only the ping can be late: waiting for calls postpones the deadline
 		return failedSwitch(wamp.ErrTimeout, "the standby %q has not answered a ping in time, so %q stays active", o.outcome.To, o.outcome.From), true
 	case overdue:
 		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true

@@ -1,6 +1,6 @@
-// Package standing defines the mutable state of a registration: whether the callee is active, reachable or away. Only the
-// callee's router writes that state. It includes the settings that this router has derived from the WampProcedure, so
-// routers with different snapshots still choose the same callee.
+// Package standing defines the mutable state of a registration: whether the callee is active, reachable or reconnecting.
+// Only the callee's router writes that state. It includes the settings that this router has derived from the WampProcedure,
+// so routers with different versions of the configuration still choose the same callee.
 //
 // This package contains only the data and its encoding. Package election moves a callee through the phases, and package
 // registry derives from them which callee gets the calls (registry/active.go).
@@ -58,39 +58,42 @@ type Standing struct {
 	Declared  bool `cbor:"2,keyasint,omitempty"`
 	Exclusive bool `cbor:"3,keyasint,omitempty"`
 	// Instance is the callee's instance name. Identity is a hash of that name and the principal. It is 0 if there is no
-	// name, and while an older callee has the same identity. In a service that selects by key, it identifies the session in
-	// those cases.
+	// name, and while an older callee has the same hash. In a service that routes calls by a key, it is derived from the
+	// session id in those cases.
 	Instance string `cbor:"4,keyasint,omitempty"`
 	Identity uint64 `cbor:"5,keyasint,omitempty"`
 	// Principal holds the role and the authid that are hashed into Identity.
 	Principal string `cbor:"40,keyasint,omitempty"`
-	// Rank is higher for more preferred callees, and negative for a standby that keeps failing. Settled is true once
-	// failbackAfter has elapsed. It is cleared when the callee is no longer healthy or preferred, when its router is cut
-	// off, and when it yields to another active callee after a split.
+	// Rank is higher for callees that are more preferred as the active callee, and negative for a standby that keeps
+	// failing. Settled is true once a preferred callee has been healthy for failover.failbackAfter, so that it may take over
+	// again. It is cleared when the callee is no longer healthy or preferred, when its router is partitioned from the
+	// cluster, and when it yields to another active callee after a partition.
 	Rank    int  `cbor:"6,keyasint,omitempty"`
 	Settled bool `cbor:"7,keyasint,omitempty"`
 	// Returns is true if the callee keeps its position in the order of succession when its router makes it reconnect.
 	Returns bool `cbor:"8,keyasint,omitempty"`
 
-	// Left is true if the registration has ended. The record stays until the callee has finished its calls. If Away is true
-	// too, it stays until the callee has reconnected.
+	// Left is true if the registration has ended. It stays listed until the callee has finished its calls. Away is true if
+	// the callee was told to reconnect to another router; the registration then stays until it has done so or its time is
+	// up.
 	Left bool `cbor:"9,keyasint,omitempty"`
 	Away bool `cbor:"10,keyasint,omitempty"`
 	// Broken is true if an instance of a service has left without unregistering its procedures first. Routers of 0.5.0 do
 	// not set it.
 	Broken bool `cbor:"33,keyasint,omitempty"`
-	// Place is a reconnected instance's position in the order of succession: the stamp of its first registration. Returning
-	// is true until all routers have the new record.
+	// Place, unless it is 0, overrides the callee's position in the order in which standbys take over. For a reconnected
+	// instance it is the sequence number of its first registration. Returning is true until all routers have that instance's
+	// new registration.
 	Place     uint64 `cbor:"11,keyasint,omitempty"`
 	Returning bool   `cbor:"12,keyasint,omitempty"`
 
-	// Service is the ID of the service whose election decides whether this registration is active. Drained is true if
-	// spec.traffic assigns the instance no calls. Both are set only while all routers support these fields.
+	// Service is the ID of the service whose election decides whether this registration is active. Drained is true if the
+	// instance must not become active: spec.traffic assigns it no calls, it lacks permissions, or it is about to stop.
 	Service string `cbor:"23,keyasint,omitempty"`
 	Drained bool   `cbor:"24,keyasint,omitempty"`
 	// Incomplete is true if another instance of the service is at least as healthy and has registered more procedures. The
-	// procedures that the service lists are counted, or else those that the last active instance served. Routers of 0.5.0
-	// count all procedures.
+	// procedures that the WampService lists are compared first, and in a tie those that the last active instance served.
+	// Routers of 0.5.0 count all procedures.
 	Incomplete bool `cbor:"25,keyasint,omitempty"`
 	// Barred is true if the instance's role lacks permission to register some procedures of the service. Drained is set too,
 	// so that routers of all releases skip the instance.
@@ -98,15 +101,16 @@ type Standing struct {
 	// Refused is the number of procedures that this instance keeps trying to register while other instances hold them, in a
 	// service with the policy single. Routers with link protocol 6 do not set it.
 	Refused int `cbor:"30,keyasint,omitempty"`
-	// Deferring is true if the snapshot at the callee's router requires an election, which the active callee has yet to
-	// begin. The callee gets no call meanwhile, since that call would have no term. Routers with link protocol 6 do not set
-	// it.
+	// Deferring is true if the configuration at the callee's router requires an election for the procedure, but the
+	// currently active callee has yet to start it. This callee gets no call meanwhile, since that call would carry no
+	// election term. Routers with link protocol 6 do not set it.
 	Deferring bool `cbor:"31,keyasint,omitempty"`
 	// Paused is true while a handover waits for this procedure's open calls, and the active instance still serves its other
 	// procedures. New calls wait as in phase Finishing. Routers before 0.7.0 ignore the field, and their calls are refused
 	// until it is cleared.
 	Paused bool `cbor:"34,keyasint,omitempty"`
-	// SupportsDemotion reports that the candidate's router understands a negative Rank. Routers before 0.13.0 do not set it.
+	// SupportsDemotion is true if the callee's router understands a negative Rank, which marks a standby that keeps failing.
+	// Routers before 0.13.0 do not set it.
 	SupportsDemotion bool `cbor:"41,keyasint,omitempty"`
 
 	Tenure
@@ -118,15 +122,15 @@ type Tenure struct {
 	Term  uint64 `cbor:"14,keyasint,omitempty"`
 	// Scope encodes the procedures of a service for which the callee is active. Routers with link protocol 6 do not set it.
 	Scope cbor.ByteString `cbor:"26,keyasint,omitempty"`
-	// Cause is why the callee became active. In phase Claiming, Recovered marks a callee that was active and only needs a
-	// new term.
+	// Cause is why the callee became active. While votes are being collected, Recovered marks a callee that was active and
+	// only needs a new term.
 	Cause Cause `cbor:"15,keyasint,omitempty"`
 	// Successor identifies the next active callee by its stamp (its registration's sequence number). Handover is why that
 	// callee takes over. Both apply in phase HandedOver.
 	Successor uint64 `cbor:"16,keyasint,omitempty"`
 	Handover  Cause  `cbor:"17,keyasint,omitempty"`
-	// Horizon is the latest position in the order of succession (a stamp) that was considered when the callee became active.
-	// Callees with later positions are treated as newly registered.
+	// Horizon is the highest registration sequence number that was considered when the callee became active. Callees with a
+	// later position are treated as newly registered.
 	Horizon uint64 `cbor:"18,keyasint,omitempty"`
 	// Pinned is true if a switchover chose the callee. A preferred callee then replaces it only if it registered after the
 	// switchover; see Horizon.
@@ -136,18 +140,17 @@ type Tenure struct {
 	Forced bool `cbor:"29,keyasint,omitempty"`
 	// Switching is true while a switchover away from the callee is in progress.
 	Switching bool `cbor:"20,keyasint,omitempty"`
-	// CutOff is true if the callee's router was recently isolated, or in the minority of a split.
+	// CutOff is true if the callee's router was recently isolated, or on the minority side of a network partition.
 	CutOff bool `cbor:"21,keyasint,omitempty"`
 	// Callbacks is true if calls from other services are still delivered while a handover holds back the callee's other
 	// calls (phase Finishing, or Standing.Paused).
 	Callbacks bool `cbor:"22,keyasint,omitempty"`
-	// Idle applies in phase Finishing, while procedures are regrouped into other services. It is true if the callee only
-	// waits for other active callees to stop: it has no open calls, or one of those callees blocks them. Routers with link
-	// protocol 6 do not set it.
+	// Idle applies while the callee finishes its calls because an edit moves procedures between services. It is true if the
+	// callee only waits for the other affected active callees to stop: it has no open calls, or one of those callees blocks
+	// them. Routers with link protocol 6 do not set it.
 	Idle bool `cbor:"28,keyasint,omitempty"`
-	// RunsOut applies in phase Active, while procedures are regrouped into other services. It is true if the change waits
-	// for this callee's long calls, so that the other affected active callees should keep serving too. Routers of 0.5.0 do
-	// not set it.
+	// RunsOut is true if an edit that moves procedures between services is waiting for this active callee's long-running
+	// calls. The other affected active callees should then keep serving too. Routers of 0.5.0 do not set it.
 	RunsOut bool `cbor:"32,keyasint,omitempty"`
 }
 
@@ -159,8 +162,8 @@ func (s *Standing) Succession(stamp uint64, health int) succession.Instance {
 	}
 }
 
-// SameInstance reports whether two registrations are of the same instance of the same principal. A client can choose
-// its instance so that Identity is that of another callee, so the names are compared too.
+// SameInstance reports whether two registrations are of the same instance of the same principal. A client can choose an
+// instance name whose hash, Identity, collides with another callee's, so the names are compared too.
 func (s *Standing) SameInstance(other *Standing) bool {
 	if s.Identity != other.Identity || s.Instance != other.Instance {
 		return false
@@ -173,7 +176,7 @@ func (s *Standing) Encode() cbor.ByteString {
 	if *s == (Standing{}) {
 		return ""
 	}
-	b, err := cbor.Marshal(*s) // a copy, so that the usual empty standing stays on the stack
+	b, err := cbor.Marshal(*s) // a copy, so that s does not escape to the heap in the usual, empty case
 	if err != nil {
 		panic(err) // numbers and strings can always be encoded
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Check returns an error if the index of the claimed and leased sets of procedures is inconsistent. It scans all state, and
-// is meant for tests to call between steps.
+// Check verifies the index that tracks which procedures are being voted on, have an elected callee or are covered by a
+// lease. It scans all state, and is meant for tests to call between two inputs.
 func (l *Ledger) Check() error {
 	var errs []error
 	for _, election := range slices.SortedFunc(maps.Keys(l.scopes.byElection), CompareKeys) {

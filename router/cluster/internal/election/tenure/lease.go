@@ -12,9 +12,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A lease is not part of a session's record, since it must outlive the session, its router and the declaration. The callee
-// measures the lease from when it sent its request. Each router measures from when it learned of the lease, which is later.
-// So the lease expires at the callee first.
+// A lease, the time-limited permission to run a background job, is replicated separately from the registrations, since it
+// must outlive the session, its router and the WampService or WampProcedure. The callee measures the lease from when it sent
+// its request. Each router measures from when it learned of the lease, which is later. So the lease expires at the callee
+// first.
 
 const (
 	// maxLeaseMargin caps the margin of 10 % that routers add to a lease in case the callee's clock is slow.
@@ -23,7 +24,8 @@ const (
 	releaseMemory = 5 * time.Second
 )
 
-// lease is this router's latest information on which session may run an election's job, and until when.
+// lease is this router's latest information on which session may run the background job of a service or procedure, and until
+// when.
 type lease struct {
 	// scopeState is the set of procedures that the lease covers, or nil once the lease is released. The released lease stays
 	// in the ledger, so that a delayed renewal cannot revive it.
@@ -32,10 +34,10 @@ type lease struct {
 	// term and serial order the changes of a lease. Only the router of the session elected in that term makes such changes.
 	term, serial uint64
 	until        time.Time
-	// jobs maps each job that has not released the lease to the lease's expiry for that job. Only the holder's router sets
-	// it.
+	// jobs maps each background job that still uses the lease to the lease's expiry for that job. It is set only at the
+	// router to which the session is connected.
 	jobs map[Key]time.Time
-	// sentTo lists the links on which this router has sent the current version of the lease.
+	// sentTo lists the peer connections on which this router has sent the current version of the lease.
 	sentTo []registry.Vote
 }
 
@@ -69,7 +71,8 @@ func (l *Ledger) LeaseCovering(procedure Key) *ScopeState {
 	return nil
 }
 
-// Leases returns the current and the recently released leases. They must be sent on each new link, ahead of the records.
+// Leases returns the current and the recently released leases. They must be sent to each newly connected router, ahead of
+// this router's registrations.
 func (l *Ledger) Leases() (all []*LeaseNews) {
 	for _, election := range slices.SortedFunc(maps.Keys(l.leases), CompareKeys) {
 		all = append(all, l.newsOf(election, l.leases[election], true))
@@ -108,7 +111,8 @@ func (l *Ledger) Expire(election Key) {
 	}
 }
 
-// publish stores a change of a lease that was made here, and sends it to the other routers.
+// publish stores a lease that this router has granted, renewed or released, and sends it to the other routers. If confirm is
+// true, they are asked to acknowledge it.
 func (l *Ledger) publish(election Key, next *lease, confirm bool) {
 	old := l.leases[election]
 	renews := old.isHeld() && old.term == next.term // the procedures cannot change within a term
@@ -139,7 +143,8 @@ func (l *Ledger) newsOf(election Key, of *lease, withScope bool) *LeaseNews {
 	return news
 }
 
-// forwardLease sends the lease on t, if any, to a router that has requested a vote. Each renewal is sent once per link.
+// forwardLease sends the lease that covers the procedures t, if any, to a router that has requested a vote. Each renewal is
+// sent once per connection.
 func (l *Ledger) forwardLease(to *registry.Member, t *ScopeState) {
 	held := t.lease
 	// An expired lease is not forwarded, or two routers would keep extending it for each other.
@@ -192,12 +197,12 @@ func (l *Ledger) scopeStateOfNews(news *LeaseNews, old *lease, holder *tenure) *
 	return l.scopes.acquire(news.Election, l.host.DeclaredScope(news.Election))
 }
 
-// NoteList must be called when another router's records and leases have arrived. It tracks whether this router has received
-// the leases of all routers since it started.
+// NoteList must be called when another router's full list of registrations and leases has arrived. It tracks whether this
+// router has received the leases of all routers since it started.
 func (l *Ledger) NoteList() { l.receivedAllLeases = l.receivedAllLeases || l.host.HasAllLists() }
 
-// mayHaveForgottenLease reports whether this router may have acknowledged a lease before its restart that is still valid and
-// that it has not learned of again. This usually ends within milliseconds, when the lists of all other routers have arrived.
+// mayHaveForgottenLease reports whether a lease that this router acknowledged before its restart may still be valid without
+// its knowledge. That usually ends within milliseconds, when all other routers have sent their leases.
 func (l *Ledger) mayHaveForgottenLease(election Key) bool {
 	l.NoteList()
 	duration := l.host.LeaseDuration(election)

@@ -6,15 +6,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// VoteRequest asks a router to vote for one of the sender's sessions in Term. Stamp identifies the session's record.
+// VoteRequest asks a router to vote for making one of the sender's sessions the active callee in Term. Stamp is the sequence
+// number that identifies the session's registration.
 type VoteRequest struct {
 	Election    Key
 	Stamp, Term uint64
 }
 
 // Vote answers a VoteRequest. Binding is true if the vote counts toward a majority. Ended is the largest term that the
-// sender knows to have ended. Each new link begins with a Vote that sets only Ended, so that this knowledge outlives the
-// sender.
+// sender knows to have ended. Each new connection between routers begins with a Vote that sets only Ended, so that this
+// knowledge outlives the sender.
 type Vote struct {
 	Request          VoteRequest
 	Granted, Binding bool
@@ -26,15 +27,15 @@ type Vote struct {
 type LeaseNews struct {
 	Seat
 	Term, Serial uint64
-	// Remaining is the time until the lease expires, or 0 if it was released. Scope is omitted from a renewal if the
-	// receiver already knows it.
+	// Remaining is the time until the lease expires, or 0 if it was released. Scope holds the procedures that the lease
+	// covers. It is omitted from a renewal if the receiver already knows them.
 	Remaining time.Duration
 	Scope     Scope
 	// Confirm is true if the receiver should answer with a LeaseAck.
 	Confirm bool
 }
 
-// LeaseAck acknowledges a renewal. The names of its fields are part of the protocol.
+// LeaseAck tells a router that the sender has stored its lease renewal. The names of its fields are part of the protocol.
 type LeaseAck struct {
 	Election Key
 	Session  wamp.ID

@@ -12,29 +12,32 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Record is the election state that a router publishes for one of its sessions.
+// Record is one session's state in the election of an active callee, as the session's router announces it to the other
+// routers.
 type Record struct {
 	Member  *registry.Member
 	Session wamp.ID
-	// Stamp identifies the record in a VoteRequest. Position is the session's position in the order of succession; the
-	// ledger only stores it for callers of [ScopeState.Has].
+	// Stamp is the sequence number of the session's registration, by which a VoteRequest identifies it. Position is the
+	// session's position in the order in which standbys take over; it is only stored for callers of [ScopeState.Has].
 	Stamp, Position uint64
-	// The ledger uses only the fields Phase, Term and Scope.
+	// Of the embedded election state, this package uses only the fields Phase, Term and Scope.
 	standing.Tenure
-	// FollowsTerm is true if another session was already elected when this router learned of the record. It matters only for
-	// a callee that became active without a vote, and so has no term.
+	// FollowsTerm applies to a callee that became active without a vote, and so has no term. It is true if the procedure
+	// already had a different, elected callee when this router learned of that. This router then refuses to vote for the
+	// unelected callee.
 	FollowsTerm bool
 }
 
-// IsRelevant reports whether the election must take the record into account. Unless the election needs a majority (strict),
-// the records of unreachable routers are ignored, so that each side of a network partition can elect a callee.
+// IsRelevant reports whether an election must take r's session into account. Unless the election needs a majority (strict),
+// sessions at unreachable routers are ignored, so that each side of a network partition can elect a callee.
 func (r Record) IsRelevant(strict bool) bool { return strict || r.Member.Up.Load() }
 
-// tenure is the record of a session, at any router, that is claiming, holding or handing over an election.
+// tenure is the election state of a session, at any router, that is collecting votes, is the active callee, or has just
+// handed over to a successor.
 type tenure struct {
 	Record
 	scopeState *ScopeState
-	// voted is true if this router has voted for the session in the record's current term.
+	// voted is true if this router has voted for the session in the session's current term.
 	voted bool
 }
 
@@ -43,8 +46,8 @@ type tenureKey struct {
 	member member.ID
 }
 
-// Observe applies a session's changed election state r to the ledger. It must be called whenever the claim or term of a
-// local or remote session changes. A removed session is passed with phase Standby.
+// Observe stores a session's changed election state r. It must be called for each change of that state in a local or remote
+// session, unless the session is and remains a standby. A removed session is passed with phase Standby.
 func (l *Ledger) Observe(election Key, r Record) {
 	key := tenureKey{Seat{election, r.Session}, r.Member.ID}
 	t := l.scopes.tenures[key]
@@ -77,7 +80,8 @@ func (l *Ledger) Observe(election Key, r Record) {
 	l.move(t, l.scopes.acquire(election, l.scopeOf(key.Seat, t)))
 }
 
-// move detaches t from its current set of procedures and attaches it to the set to, which may be nil.
+// move changes the set of procedures under which the session state t is indexed, and wakes the sessions that wait on the old
+// set. to is the new set, or nil.
 func (l *Ledger) move(t *tenure, to *ScopeState) {
 	from := t.scopeState
 	t.scopeState = to
@@ -93,8 +97,8 @@ func (l *Ledger) move(t *tenure, to *ScopeState) {
 	l.noteChange(from)
 }
 
-// noteChange wakes the sessions that wait for a change of the set of procedures t, and removes t if no claim, term or lease
-// uses it.
+// noteChange wakes the sessions that wait for a change of the set of procedures t. It removes t from the index if no session
+// or lease refers to it.
 func (l *Ledger) noteChange(t *ScopeState) {
 	waiting := t.Waiting()
 	t.waiting = nil
@@ -104,8 +108,8 @@ func (l *Ledger) noteChange(t *ScopeState) {
 	l.scopes.release(t)
 }
 
-// scopeOf returns the encoded set of procedures that t covers. If the record of a service has no scope, the session's
-// registered procedures are used.
+// scopeOf returns the encoded set of procedures for which the session t is, or wants to become, the active callee. Older
+// routers do not send that set for a service, so the procedures that the session has registered are used instead.
 func (l *Ledger) scopeOf(seat Seat, t *tenure) cbor.ByteString {
 	if !seat.Election.IsService() || t.Scope != "" {
 		return t.Scope
@@ -113,8 +117,8 @@ func (l *Ledger) scopeOf(seat Seat, t *tenure) cbor.ByteString {
 	return l.host.RegisteredScope(seat)
 }
 
-// NoteRegistered must be called when a session at the router at may have registered or unregistered procedures of a service,
-// as returned by Host.RegisteredScope.
+// NoteRegistered must be called when a session at the router at may have registered or unregistered procedures of a service.
+// If that router does not say which procedures the session is elected for, they are inferred again from the registrations.
 func (l *Ledger) NoteRegistered(seat Seat, at *registry.Member) {
 	key := tenureKey{seat, at.ID}
 	t := l.scopes.tenures[key]
@@ -123,8 +127,8 @@ func (l *Ledger) NoteRegistered(seat Seat, at *registry.Member) {
 	}
 }
 
-// updateScopes infers from a session's registrations which procedures its claim or term covers, if its router does not
-// publish that. This is done lazily, before a read, since a session may register thousands of procedures in one step.
+// updateScopes infers from a session's registrations which procedures it is being elected for, if its router is too old to
+// send them. This is done lazily, before a read, since a session may register thousands of procedures at once.
 func (l *Ledger) updateScopes() {
 	all := &l.scopes
 	if len(all.unscoped) == 0 {
@@ -147,8 +151,8 @@ func (l *Ledger) find(seat Seat, at *registry.Member) *tenure {
 	return l.scopes.tenures[tenureKey{seat, at.ID}]
 }
 
-// TenureOf returns the election state that the router at has published for a session, and the set of procedures that the
-// session claims or serves. The set is nil if the session is a standby or unknown.
+// TenureOf returns the election state of a session at the router at, and the set of procedures for which the session is, or
+// wants to become, the active callee. The set is nil if the session is a standby or unknown.
 func (l *Ledger) TenureOf(seat Seat, at *registry.Member) (Record, *ScopeState) {
 	t := l.find(seat, at)
 	if t == nil {

@@ -81,7 +81,7 @@ type encodedKey struct {
 	URI   string
 }
 
-// Encode returns the CBOR encoding of the scope, which records carry. Equal scopes have equal encodings.
+// Encode returns the set of procedures in CBOR, the form in which routers exchange it. Equal sets have equal encodings.
 func (s Scope) Encode() cbor.ByteString {
 	short := func(keys []Key) (encoded []encodedKey) {
 		for _, key := range keys {
@@ -96,7 +96,8 @@ func (s Scope) Encode() cbor.ByteString {
 	return cbor.ByteString(b)
 }
 
-// decodeScope is the inverse of Scope.Encode. If text is invalid, it returns a scope that covers the whole realm.
+// decodeScope parses a set of procedures that Scope.Encode has encoded. If text is invalid, it returns a set that covers the
+// whole realm.
 func decodeScope(realm string, text cbor.ByteString) Scope {
 	var encoded encodedScope
 	err := cbor.Unmarshal([]byte(text), &encoded)

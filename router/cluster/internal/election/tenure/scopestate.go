@@ -13,9 +13,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// ScopeState holds the claims, terms and lease that cover one set of procedures (a scope) in one election. It exists while
-// it has any of them. Its overlaps with other scopes are computed once, when it is added, and do not depend on this router's
-// declarations.
+// ScopeState tracks one set of procedures in one election: the sessions that are collecting votes for it, serving it or
+// handing it over, and the lease that covers it. It exists while there is such a session or lease. Its overlaps with other
+// sets are computed once, when it is added, and do not depend on this router's configuration.
 type ScopeState struct {
 	election Key
 	scope    Scope
@@ -25,7 +25,7 @@ type ScopeState struct {
 	overlaps []*ScopeState
 	tenures  []*tenure
 	lease    *lease
-	// waiting holds the sessions to wake when a claim, term or lease on these procedures changes; see Await.
+	// waiting holds the sessions to wake when the election state of these procedures changes or their lease ends; see Await.
 	waiting map[Seat]struct{}
 }
 
@@ -38,7 +38,8 @@ func (t *ScopeState) Scope() Scope { return t.scope }
 // Leased reports whether a session holds a lease that covers this set of procedures.
 func (t *ScopeState) Leased() bool { return t.lease != nil }
 
-// Has reports whether which returns true for any session that is claiming, serving or handing over this set of procedures.
+// Has reports whether the predicate is true for any session that is collecting votes for this set of procedures, serving it
+// or handing it over.
 func (t *ScopeState) Has(which func(Record) bool) bool {
 	return slices.ContainsFunc(t.tenures, func(other *tenure) bool { return which(other.Record) })
 }
@@ -46,8 +47,8 @@ func (t *ScopeState) Has(which func(Record) bool) bool {
 // Overlaps reports whether t and other belong to the same election, or share a procedure.
 func (t *ScopeState) Overlaps(other *ScopeState) bool { return slices.Contains(t.overlaps, other) }
 
-// Await requests one call of Host.Wake for the session seat, when a claim or term on this set of procedures changes or its
-// lease ends.
+// Await subscribes a session to one call of Host.Wake, which is made when the election state of these procedures changes or
+// their lease ends. It does not block.
 func (t *ScopeState) Await(seat Seat) {
 	if t.waiting == nil {
 		t.waiting = map[Seat]struct{}{}
@@ -55,15 +56,16 @@ func (t *ScopeState) Await(seat Seat) {
 	t.waiting[seat] = struct{}{}
 }
 
-// Waiting returns the sessions that have called Await and have not been woken yet, sorted.
+// Waiting returns the sessions that wait for a change in the election state or lease of these procedures, sorted.
 func (t *ScopeState) Waiting() []Seat { return slices.SortedFunc(maps.Keys(t.waiting), compareSeats) }
 
-// scopeIndex indexes all claimed or leased sets of procedures by election and by URI, to find sets that overlap.
+// scopeIndex finds elections that compete for the same procedures. It indexes, by election and by URI, each set of
+// procedures that is being voted on, has an elected callee or is covered by a lease.
 type scopeIndex struct {
 	byElection map[Key][]*ScopeState
 	tenures    map[tenureKey]*tenure
-	// unscoped holds the claims and terms whose set of procedures must be recomputed. Their routers do not publish the set,
-	// so it is inferred from the session's registrations, which have changed.
+	// unscoped holds the sessions whose set of procedures must be inferred again, because their registrations have changed
+	// and their routers are too old to send the set.
 	unscoped map[tenureKey]struct{}
 	// parts holds every procedure and pattern of every indexed set. headLengths maps a length to the number of patterns
 	// whose literal prefix has that length.
@@ -71,7 +73,8 @@ type scopeIndex struct {
 	headLengths map[int]int
 }
 
-// part is one procedure or pattern of a scope. Parts are sorted by realm and by head, the literal prefix of their URIs.
+// part is an index entry for one procedure or pattern in a set of procedures. Parts are sorted by realm and by head, the
+// literal prefix of their URIs.
 type part struct {
 	key        Key
 	head       string
@@ -188,7 +191,7 @@ func scopeIn(election Key, encoded cbor.ByteString) Scope {
 	return decodeScope(election.Realm, encoded)
 }
 
-// release removes the set of procedures t from the index if no claim, term or lease uses it.
+// release removes the set of procedures t from the index if no session or lease refers to it.
 func (all *scopeIndex) release(t *ScopeState) {
 	if len(t.tenures) > 0 || t.lease != nil {
 		return
@@ -214,9 +217,9 @@ func without[T comparable](list []T, value T) []T {
 	return slices.DeleteFunc(list, func(other T) bool { return other == value })
 }
 
-// Overlapping returns all claimed or leased sets of procedures in election, and the sets in other elections that share a
-// procedure with the set encoded. encoded is empty in the election of a single procedure. The result must not be modified,
-// and is valid until the ledger's next input.
+// Overlapping returns the sets of procedures whose callees or leases can conflict with a candidate for the set encoded: all
+// sets of the same election, and the sets of other elections that share a procedure with it. encoded is empty in the
+// election of a single procedure. The result must not be modified, and is valid until l next changes.
 func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*ScopeState {
 	l.updateScopes()
 	all := &l.scopes

@@ -10,9 +10,9 @@ import (
 
 // This file lets an elected session that briefly loses its majority keep its term: rule 6 of the package comment.
 
-// lateVoterWait is how long an elected session that has lost its majority waits for its voters to answer again, although
-// other routers could elect it in a new term. A router that is only short of CPU answers within that time, or loses its
-// links.
+// lateVoterWait is how long an elected session that has lost its majority waits for the routers that voted for it to answer
+// again, although other routers could elect it in a new term. A router that is only short of CPU answers within that time,
+// or is disconnected.
 const lateVoterWait = 6 * time.Second
 
 // deferredVote is a vote that does not count toward a majority yet, because it arrived while the elected session had lost
@@ -28,16 +28,16 @@ type deferredVote struct {
 func (l *Ledger) isSuspended(b *ballot) bool { return b.hadMajority && !l.isBacked(b) }
 
 // Suspended reports whether an elected local session has lost its majority, and is waiting for voters that are still
-// connected to answer again. Their answers arrive concurrently, so within a step the result can change from true to false,
-// but not the reverse.
+// connected to answer a heartbeat again. Their answers arrive concurrently, so between two calls of SetTime the result can
+// change from true to false, but not the reverse.
 func (l *Ledger) Suspended(seat Seat) bool {
 	_, b := l.holder(seat)
 	return b != nil && l.isSuspended(b) && l.table.VotesStandAmong(&b.electorate, b.binding)
 }
 
-// deferVote reports whether a binding vote of the router from must not count yet, because the elected session had no
-// majority when the vote arrived. If so, it adds the vote to b.deferred. A router that votes on a new link may have voted
-// for another session before. That router is asked repeatedly, so the vote is evaluated again.
+// deferVote reports whether the vote of the router from must not count yet, because the elected session had lost its
+// majority when the vote arrived. If so, it adds the vote to b.deferred. The reason is that a newly connected router may
+// have helped to elect another session meanwhile. The router is asked repeatedly, so its vote is evaluated again.
 func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 	vote := deferredVote{Vote: linkTo(from), at: l.now}
 	for _, earlier := range b.deferred {
@@ -53,15 +53,15 @@ func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 	return true
 }
 
-// awaitsVoters reports whether an elected session that has lost its majority keeps its term and waits for its voters. A
-// voter may keep its link and never answer again, so the wait is bounded if the routers that do answer are a majority for a
-// new term.
+// awaitsVoters reports whether an elected session that has lost its majority keeps its term and waits for the routers that
+// voted for it. Such a router may stay connected and never answer again, so the wait is bounded if the routers that do
+// answer could elect the session in a new term.
 func (l *Ledger) awaitsVoters(seat Seat, b *ballot) bool {
 	if !l.table.VotesStandAmong(&b.electorate, b.binding) || l.table.Flaw.Is(flaw.NoSuspension) {
 		return false
 	}
 	if b.givesUpAt.IsZero() {
-		// isBacked is checked again because a voter's answer may have arrived during this step.
+		// Check the majority again, because a router's answer to a heartbeat may have arrived since the caller checked.
 		if !l.table.Backed(b.granted, l.now) || l.isBacked(b) {
 			return true
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// OnVoteRequest answers another router's request for a vote. Leases on any of the claimed procedures are sent ahead of the
-// answer.
+// OnVoteRequest answers another router's request to vote for one of its sessions. Leases on any of the procedures being
+// voted on are sent ahead of the answer.
 func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 	answer := &Vote{Request: *r, Ended: l.endedTerm}
 	t := l.findRequested(from, r)
@@ -50,10 +50,12 @@ func (l *Ledger) vote(t *tenure, strict bool) bool {
 	return true
 }
 
-// hasRival reports whether another session is active for procedures that overlap with subject's, or claims them and already
-// has this router's vote. A callee that is active without a term only finishes the calls from before its election began, so
-// it is no rival of another active callee. It has a rival only if another session was elected first, as on the other side of
-// a partition.
+// hasRival reports whether another session competes with subject: it is the active callee of some of the same procedures, or
+// is collecting votes for them and already has this router's vote.
+//
+// A callee that is active without a term only finishes the calls from before its election began, so it is no rival of
+// another active callee. It has a rival only if another session was elected first, as on the other side of a network
+// partition.
 func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	if subject.Term == 0 {
 		return subject.FollowsTerm
@@ -75,8 +77,8 @@ func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	})
 }
 
-// HasRival reports whether this router would refuse to vote for a local session, because another session holds or claims the
-// same procedures.
+// HasRival reports whether this router would refuse to vote for a local session, because another session is active for some
+// of the same procedures or already has this router's vote for them.
 func (l *Ledger) HasRival(seat Seat) bool {
 	t := l.find(seat, l.self)
 	return t != nil && l.hasRival(t, l.isStrict(seat.Election))

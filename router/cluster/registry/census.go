@@ -9,18 +9,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// census keeps the figures for state reports up to date, so that a report need not scan all procedures, most of which may be
-// undeclared.
+// census tracks the procedures that have a WampProcedure or WampService, and the number of local registrations. It saves the
+// router's state reports a scan of all procedures.
 type census struct {
 	mu sync.Mutex
-	// declared maps a local id to its procedure, for all procedures with a declaration and for the candidate lists of
-	// services.
+	// declared holds, by id, the procedures that a WampProcedure or WampService covers, and the internal pseudo-procedures
+	// that list each service's instances.
 	declared map[wamp.ID]*Procedure
-	// local is the number of local registrations, not counting the candidate lists of services.
+	// local is the number of registrations that clients have made at this router.
 	local atomic.Int64
 }
 
-// countAdded adds the new procedure p to census.declared if p has a declaration.
+// countAdded adds the new procedure p to the index for state reports, if a WampProcedure or WampService covers it.
 func (t *Table) countAdded(p *Procedure) {
 	if t.Declaration(p.Key) == nil {
 		return
@@ -58,15 +58,16 @@ func (t *Table) countDeclared() {
 	t.census.declared = declared
 }
 
-// DeclaredProcedures returns the procedures that have a declaration, and the internal procedures that hold the candidates of
-// services, in no order.
+// DeclaredProcedures returns the procedures that a WampProcedure or WampService covers, and the internal pseudo-procedures
+// that list each service's instances, in no order.
 func (t *Table) DeclaredProcedures() []*Procedure {
 	t.census.mu.Lock()
 	defer t.census.mu.Unlock()
 	return slices.AppendSeq(make([]*Procedure, 0, len(t.census.declared)), maps.Values(t.census.declared))
 }
 
-// Census returns the number of procedures without a declaration, and the number of local registrations.
+// Census returns the number of procedures that no WampProcedure or WampService covers, and the number of local
+// registrations.
 func (t *Table) Census() (undeclared, local int) {
 	t.census.mu.Lock()
 	defer t.census.mu.Unlock()

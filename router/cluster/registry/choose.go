@@ -4,9 +4,10 @@ import "slices"
 
 // This file decides which callees may get a call. Among those, the invocation policy picks one (policies.go).
 
-// Choose returns the callee for one call by the policy of the list, or nil if there is none. For roundrobin, cursor is the
-// stamp of the callee that got the previous call. Callees on draining replicas are chosen only if there are no others, then
-// ejected callees, and unreachable callees last. The result may be a callee for which [CalleeList.Paused] is true.
+// Choose returns the callee for one call by the list's invocation policy, or nil if there is none. For roundrobin, cursor is
+// the registration sequence number of the callee that got the previous call. Callees on draining replicas are chosen only if
+// there are no others, then callees that were ejected for failing calls, and unreachable callees last. The call may have to
+// wait for the chosen callee; see [CalleeList.Paused].
 func (v *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 	if v.Held {
 		s.skipDraining, s.allowLeft = false, true
@@ -28,8 +29,8 @@ func (v *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 	return e
 }
 
-// chooseHealthy chooses among the callees that s allows. It returns an ejected callee only if no other callee could take the
-// call.
+// chooseHealthy chooses a callee that s does not exclude. It returns a callee that was ejected for failing calls only if no
+// other callee could take the call.
 func (v *CalleeList) chooseHealthy(cursor uint64, s *Skip) *Entry {
 	if v.avoidsEjected == noEjections {
 		return v.choose(cursor, s)
@@ -65,10 +66,10 @@ func (v *CalleeList) choose(cursor uint64, s *Skip) *Entry {
 // numbers. Callees are identified by their stamps, the sequence numbers of their registrations.
 type Skip struct {
 	Random  func(n int) int
-	Gone    []uint64 // stamps of callees that their replica did not find
-	Busy    []uint64 // stamps of callees whose queue is full
-	Limited []uint64 // stamps of callees that are at their concurrency limit
-	Tried   []uint64 // stamps of callees that answered wamp.error.unavailable
+	Gone    []uint64 // callees that no longer existed when the call reached their router
+	Busy    []uint64 // callees whose queue is full
+	Limited []uint64 // callees that are at their concurrency limit
+	Tried   []uint64 // callees that answered wamp.error.unavailable
 	Key     uint64   // the hash of the call's key, for ByKey; 0 if it has none
 	// Position determines which spec.traffic group gets a call without a key. It is 0 until GroupFor assigns it.
 	Position uint16
@@ -80,7 +81,7 @@ type Skip struct {
 	Full            bool
 	skipDraining    bool      // skip callees on draining replicas
 	skipRemote      bool      // skip callees on other replicas
-	skipEjected     ejections // skip ejected callees
+	skipEjected     ejections // which of the callees ejected for failing calls to skip
 	skipUnreachable bool      // skip callees whose host does not respond
 	allowLeft       bool      // allow callees that are reconnecting
 

@@ -36,16 +36,16 @@ type Declaration struct {
 	Failover *Failover
 	// Traffic divides the calls among groups of instances, and drains instances.
 	Traffic *Traffic
-	// Service is the id of the WampService that the procedure belongs to, or "". The service itself has a declaration too,
-	// under its ServiceKey.
+	// Service is the id of the WampService that the procedure belongs to, or "". The settings of the service itself are
+	// stored under the key that ServiceKey returns.
 	Service string
-	// Covers is set only for a pattern of a service. It is the declaration for the matching procedures that have no
-	// declaration of their own.
+	// Covers is set only for a URI pattern in a WampService. It holds the settings for the matching procedures that are not
+	// configured individually.
 	Covers *Declaration
 	// Refined is true if the procedure belongs to a service and also has its own WampProcedure.
 	Refined bool
-	// ForCalls holds the declared per-call settings, such as the timeout. Unlike the other fields, it keeps the overrides of
-	// each WampService entry separate. If it is the zero value, the other fields apply.
+	// ForCalls holds the per-call settings, such as the timeout, with the defaults of a WampService and the overrides of its
+	// entries still unmerged. If it is the zero value, the merged settings in the other fields apply.
 	ForCalls callsettings.Declaration
 }
 
@@ -122,7 +122,7 @@ func (h *CallLimits) Hold(realm, uri string) time.Duration {
 	return h.Settings(realm).Lookup(uri, nil).Hold
 }
 
-// declareResends sets the flag Idempotent and the retry settings on the unpublished list v, if any calls of key are declared
+// declareResends sets the flag Idempotent and the retry settings on the new callee list v, if any calls of key are declared
 // idempotent. All calls of an exact procedure have the same settings, so storing them in the list saves a lookup per call.
 func (t *Table) declareResends(key ProcedureKey, v *CalleeList) {
 	realm := t.CallLimits.Load().Settings(key.Realm)

@@ -1,6 +1,7 @@
-// Package registry holds the procedures, callees, topics and sessions of the whole cluster, as this
-// replica knows them. Package control writes it. Calls, events and lookups read it without a shared
-// lock. It also decides whether this replica may act as the owner of a slot.
+// Package registry holds the procedures, callees, topics and sessions of the whole cluster, as this replica knows them.
+// Package control writes it. Calls, events and lookups read it without a shared lock. It also decides whether this replica
+// may act as the owner of a slot, a hash bucket of procedures. The owner accepts their registrations and runs their
+// round-robin rotations.
 //
 // This package is not a public API. Its released names keep working.
 //
@@ -14,8 +15,8 @@
 //
 // # Names and ids
 //
-// A procedure or topic is identified by its name: realm, match and URI. Anyone can find two names with the same hash,
-// so the hash only selects the slot. There are three kinds of ids:
+// A procedure or topic is identified by its name: realm, match and URI. Anyone can find two names with the same hash, so the
+// hash only selects the bucket (slot), and identifies nothing. There are three kinds of ids:
 //
 //   - A local id is used in the tables and the dealer of one router. It is the name's hash, unless another name already uses
 //     that id (names.go). Frames and control messages carry the name instead.

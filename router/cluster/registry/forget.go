@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
-// ForgetRealm frees a realm's interned name, and its pattern indexes if they are empty. It must be called only within a step
-// of package control.
+// ForgetRealm frees a realm's interned name, and its pattern indexes if they are empty. Only the table's single writer, the
+// state machine of package control, may call it.
 func (t *Table) ForgetRealm(name string) {
 	delete(t.realms, name)
 	dropIfEmpty[*Procedure](&t.patterns, name)

@@ -16,9 +16,9 @@ const shortList = 8
 type listIndex struct {
 	// These fields are computed when the list is built, since package control reads them after each change.
 	summary     summary
-	nonStandbys []*Entry  // the callees that are not standbys
+	nonStandbys []*Entry  // the callees that are being elected, are active or are handing over
 	away        []*Entry  // the callees that are reconnecting to another router
-	publicIDs   []wamp.ID // the callees' distinct public ids, except 0
+	publicIDs   []wamp.ID // the distinct registration ids that clients see, except 0
 	services    []string  // the distinct services that the callees belong to
 	members     []*Member // the distinct routers of the callees
 	ofSession   sessionTable
@@ -116,7 +116,7 @@ func (l *lookup[K]) get(v *CalleeList, key K, keyOf func(*Entry) K) ([]*Entry, b
 	return callees[key], true
 }
 
-// FindSession returns the callee of a member's session, or nil.
+// FindSession returns the callee with the given session at the router at, or nil.
 func (v *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
 	if index := v.index.Load(); index != nil {
 		return index.ofSession.find(v.Entries, at, session)
@@ -178,7 +178,7 @@ func (v *CalleeList) bySession() sessionIndex {
 	return local
 }
 
-// Members returns the members that have a callee in the list. The result must not be modified.
+// Members returns the routers that have a callee in the list. The result must not be modified.
 func (v *CalleeList) Members() []*Member {
 	if index := v.index.Load(); index != nil {
 		return slices.Clip(index.members)
@@ -223,7 +223,7 @@ func (v *CalleeList) FindAway(which func(*Entry) bool) *Entry {
 	return findAmong(index.away, which)
 }
 
-// eachNonStandby calls f for the callees that are not standbys.
+// eachNonStandby calls f for each callee that is being elected, has been elected or is handing over.
 func (v *CalleeList) eachNonStandby(f func(*Entry)) {
 	if index := v.index.Load(); index != nil {
 		for _, e := range index.nonStandbys {
@@ -239,7 +239,8 @@ func (v *CalleeList) eachNonStandby(f func(*Entry)) {
 	}
 }
 
-// FindTenured returns a callee that is not a standby and satisfies the predicate, or nil.
+// FindTenured returns a callee that satisfies the predicate and is being elected, has been elected or is handing over. It
+// returns nil if there is none.
 func (v *CalleeList) FindTenured(which func(*Entry) bool) *Entry {
 	index := v.index.Load()
 	if index == nil {
@@ -259,8 +260,8 @@ func (v *CalleeList) withStamp(stamp uint64) []Entry {
 	return v.Entries[first:end]
 }
 
-// FindAt returns the callee with the given stamp on the router at, or nil. The stamp alone is not unique, because the sides
-// of a split cluster can assign equal stamps.
+// FindAt returns the callee with the registration sequence number stamp at the router at, or nil. The number alone is not
+// unique, because both sides of a network partition can assign it.
 func (v *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
 	i, _ := slices.BinarySearchFunc(v.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })
 	for ; i < len(v.Entries) && v.Entries[i].Stamp == stamp; i++ {
@@ -275,11 +276,11 @@ func (v *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
 // sources, Skip.Busy and Skip.Limited, only grow while a callee is chosen, so the set is extended incrementally.
 type busyCalleeSet struct {
 	stamps        map[uint64]struct{}
-	busy, limited int // how many elements of each slice have been added to stamps
+	busy, limited int // how many elements of Skip.Busy and Skip.Limited are in the set
 }
 
-// passedOver reports whether the callee with this stamp is skipped because its queue is full or it is at its concurrency
-// limit.
+// passedOver reports whether the callee with the registration sequence number stamp is skipped, because its queue is full or
+// it is at its concurrency limit.
 func (s *Skip) passedOver(stamp uint64) bool {
 	if len(s.Busy)+len(s.Limited) <= shortList {
 		return slices.Contains(s.Busy, stamp) || slices.Contains(s.Limited, stamp)

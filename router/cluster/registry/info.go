@@ -44,12 +44,13 @@ type CalleeInfo struct {
 	Session wamp.ID
 	// EjectedUntil is when the callee's ejection ends. It is zero unless calls avoid the callee because it has failed.
 	EjectedUntil time.Time
-	// EjectionIgnored is true if the callee is ejected but still gets calls, because too many callees are ejected.
+	// EjectionIgnored is true if the callee was ejected for failing calls but still gets calls, because too many callees are
+	// ejected.
 	EjectionIgnored bool
 	// Unreachable is true if the callee's host has stopped responding.
 	Unreachable bool
-	// Left is true if the registration has ended, and the callee is either finishing its calls or Away. Away is true if its
-	// position in the list is reserved until its Instance reconnects.
+	// Left is true if the registration has ended, and the callee is finishing its calls or reconnecting. Away is true in the
+	// second case, in which its position in the list is reserved for the instance named Instance.
 	Left, Away bool
 	Instance   string
 }

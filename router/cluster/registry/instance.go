@@ -42,9 +42,9 @@ func (t *Table) NameOf(e *Entry) CalleeName {
 	return name
 }
 
-// ForwardedPeer is the key of an address from X-Forwarded-For in the "transport" of a session's details. The key "peer"
-// then has the proxy's address. Routers of every release report "peer" to the operator as proof of a callee's pod,
-// which a header must never be.
+// ForwardedPeer is the key of an address from X-Forwarded-For in the "transport" of a session's details. The key "peer" then
+// holds the proxy's address. They are kept apart because routers of every release report "peer" to the operator as proof of
+// a callee's pod, and a header can be forged.
 const ForwardedPeer = "forwarded_peer"
 
 // ClientAddress returns the address of the session's client for display, or "" on a Unix socket. Unlike the Address of a
@@ -86,8 +86,8 @@ func (t *Table) InstanceOf(session wamp.ID) (instance, authID string, identity u
 	return instance, authID, xxhash.Sum64String(strconv.Quote(s.AuthRole)+strconv.Quote(authID)+instance) | 1
 }
 
-// PrincipalOf returns the role and the authid that InstanceOf hashes, as one string. It is empty for a session
-// without a name.
+// PrincipalOf returns a session's role and authenticated authid as one string. It is empty for a session without an instance
+// name.
 func (t *Table) PrincipalOf(session wamp.ID) string {
 	instance, authID, _ := t.InstanceOf(session)
 	s, ok := t.Sessions.Get(session)
@@ -108,7 +108,8 @@ func authenticatedID(s *SessionInfo) string {
 // Instance identifies a named callee across its sessions.
 type Instance struct{ Realm, AuthRole, AuthID, Name string }
 
-// Instance returns the instance of a session, and reports whether the session has a name.
+// Instance returns the identity that a client keeps across its sessions, and reports whether the session has an instance
+// name.
 func (s *SessionInfo) Instance() (Instance, bool) {
 	name, _ := wamp.Dict{Format: wamp.CBOR, Raw: []byte(s.Details)}.Str("instance")
 	if name == "" {

@@ -35,7 +35,7 @@ func (a rankedCallee) less(b rankedCallee) bool {
 // Forget discards the cached loads, so that the next pick reads them all again.
 func (o *LoadOrder) Forget() { o.list = nil }
 
-// Update refreshes the cached load of the callee with the given stamp.
+// Update refreshes the cached load of the callee with the registration sequence number stamp.
 func (o *LoadOrder) Update(stamp uint64, loadOf func(*Entry) Load) {
 	if o.list == nil {
 		return

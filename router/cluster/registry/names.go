@@ -9,18 +9,19 @@ import (
 )
 
 // A procedure is identified by its name, the ProcedureKey. Within one replica, each name also has a number, its local id.
-// Code that keeps state under that id must hold a reference on the name (Table.Hold): the table while the procedure has
-// callees or is declared, a queue while calls wait, a dealer while a session has registered it. Two held names never have
-// the same id.
+// Code that keeps state under that id must hold a reference on the name (Table.Hold). The table does so while the procedure
+// has callees or is declared, a queue while calls wait, and a dealer while a session has registered it. Two referenced names
+// never have the same id.
 //
-// A name's local id is its hash. After a collision, the later name gets another id of the same slot. Which name comes first
-// differs between replicas, so they exchange names and never local ids. Clients see other ids; see publicids.go.
+// A procedure's local id is the hash of its name. After a collision, the later name gets another id in the same hash bucket
+// (slot). Which name comes first differs between replicas, so they exchange names and never local ids. Clients see other
+// ids; see publicids.go.
 
 const (
 	// slotBits masks the bits of a procedure's id that select its slot (hash bucket).
 	slotBits = (SlotCount - 1) << 3
-	// unassigned is a bit that IDOf sets for a name without a local id whose hash collides with a name in use. A lookup of
-	// such an id finds nothing.
+	// unassigned is a bit that makes a procedure id match nothing. IDOf sets it if a procedure has no id yet and its hash is
+	// already another procedure's id.
 	unassigned = 1 << 63
 )
 
@@ -99,8 +100,8 @@ func (t *Table) IDOf(key ProcedureKey) wamp.ID {
 	return t.names.find(key, hash)
 }
 
-// LikelyID is a fast IDOf for routing calls, which usually takes no lock. If no Hold has reserved an id for key, it may
-// return the id of another key. So the caller must check the key of any entry that it finds under the id.
+// LikelyID returns the local id of key for routing a call, usually without taking a lock. If no Hold has reserved an id for
+// key, it may return the id of another key. So the caller must check the key of any entry that it finds under the id.
 func (t *Table) LikelyID(key ProcedureKey) wamp.ID {
 	if t.names.anyDisplaced.Load() {
 		return t.IDOf(key)
@@ -148,7 +149,8 @@ func (n *names) find(key ProcedureKey, hash wamp.ID) wamp.ID {
 	return hash
 }
 
-// displace assigns key, whose hash is already in use as an id, a free id in the same slot. mu must be held.
+// displace resolves a hash collision: it assigns key a free id that falls into the same bucket of procedures as hash. mu
+// must be held.
 func (n *names) displace(key ProcedureKey, hash wamp.ID) wamp.ID {
 	id := hash
 	for n.held[id].holders > 0 {

@@ -34,8 +34,8 @@ func (v *CalleeList) adding(add *Entry) *CalleeList {
 	}
 	n := len(v.Entries)
 	if compareEntries(v.Entries[n-1], *add) >= 0 {
-		// Records from several routers are arriving out of order. Reserve little capacity, since the next such record forces
-		// another copy.
+		// Registrations from several routers are arriving out of order. Reserve little capacity, since the next such
+		// registration forces another copy.
 		return v.copying(add, nil, shortList)
 	}
 	if len(index.backingArray) <= n {
@@ -77,7 +77,8 @@ func (v *CalleeList) copying(add *Entry, drop func(*Entry) bool, spare int) *Cal
 	return next
 }
 
-// replacing returns a list in which changed replaces the callee of the same session. Both have the same stamp.
+// replacing returns a copy of v in which changed replaces the callee of the same session. Both must have the same Stamp, by
+// which the list is sorted.
 func (v *CalleeList) replacing(changed *Entry, declared *Declaration) *CalleeList {
 	next := newCalleeList(len(v.Entries))
 	next.Entries = append(next.Entries, v.Entries...)

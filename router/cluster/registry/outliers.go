@@ -11,12 +11,13 @@ type OutlierDetection struct {
 	Base, Most time.Duration
 }
 
-// ejections selects the ejected callees that calls avoid. The other ejected callees get calls like healthy ones.
+// ejections selects which of the callees that were ejected for failing calls are really skipped. The others get calls like
+// healthy callees.
 type ejections uint8
 
 const (
 	noEjections          ejections = iota
-	unavailableEjections           // callees that would be ejected even without outlierDetection.errors
+	unavailableEjections           // callees ejected for timeouts or unavailability, not for outlierDetection.errors
 	allEjections
 )
 

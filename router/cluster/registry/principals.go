@@ -8,7 +8,7 @@ type Session struct {
 	previous, next *Session
 	// Remote is true if the session is connected to another replica. It must be set before Add.
 	Remote bool
-	// Stamp is the creation time in the session's record. It is the same on all routers, so they order sessions alike.
+	// Stamp is when the session began, according to its own router. It is replicated, so all routers order sessions alike.
 	Stamp uint64
 }
 

@@ -6,15 +6,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// After its process was paused, a slot's owner must make sure that it was not replaced. That takes a round trip without
-// another pause, which routers that share a processor never complete. But a router that is short of CPU announces that, and
-// its peers then keep their links to it through some seconds of silence (link/monitor.go). No router replaces an owner to
-// which it has a link without asking that owner. So while all peers are known to use the longer timeout, the owner can
-// continue its round-robin rotations after a pause.
+// After its process was paused, a router must make sure that no other router has taken over the procedures that it owns.
+// That takes a round trip without another pause, which routers that share a processor never complete. But a router that is
+// short of CPU announces that, and its peers then stay connected to it through some seconds of silence (link/monitor.go). No
+// router takes procedures from a connected owner without asking it. So while all peers are known to use the longer timeout,
+// the owner can continue its round-robin rotations after a pause.
 //
-// Links can still break for other reasons while the owner's process is paused. That is a split, in which each side has its
-// own rotation unless the partition policy is Majority. But an accepted registration would outlast the split. So
-// registrations, and all decisions under Majority, wait until the peers have confirmed the ownership.
+// Connections can still break for other reasons while the owner's process is paused. That is a network partition, in which
+// each side has its own rotation unless the partition policy is Majority. But an accepted registration would outlast the
+// partition. So registrations, and all decisions under Majority, wait until the peers have confirmed the ownership.
 
 // PeersArePatient reports whether this replica has connected peers, and all of them use an extended link timeout for it that
 // has not expired. None of them can then have declared it lost. The result is false in Majority mode. It takes no lock.

@@ -34,7 +34,8 @@ func (t *Table) FindPublic(id wamp.ID) (*Procedure, bool) {
 	return t.Procedures.Get(id)
 }
 
-// indexPublicIDs updates the index of the public ids for a procedure whose list is about to be replaced.
+// indexPublicIDs updates the index from client-visible registration ids to procedures, when the callee list of p is about to
+// change from before to after.
 func (t *Table) indexPublicIDs(p *Procedure, before, after *CalleeList) {
 	old := before.publicIDs(make([]wamp.ID, 0, 2))
 	current := after.publicIDs(make([]wamp.ID, 0, 2))
@@ -50,7 +51,7 @@ func (t *Table) indexPublicIDs(p *Procedure, before, after *CalleeList) {
 	}
 }
 
-// updatePublicID sets p's public id from after, the callee list that is about to be published.
+// updatePublicID sets the registration id that clients see for p from after, its next callee list.
 func (p *Procedure) updatePublicID(after *CalleeList) {
 	if oldest := after.Find(func(e *Entry) bool { return !e.Left() }); oldest != nil {
 		p.publicID.Store(uint64(p.PublicIDOf(oldest)))
@@ -59,7 +60,7 @@ func (p *Procedure) updatePublicID(after *CalleeList) {
 	}
 }
 
-// publicIDs appends the callees' distinct public ids to ids. There is nearly always exactly one.
+// publicIDs appends the callees' distinct client-visible registration ids to ids. There is nearly always exactly one.
 func (v *CalleeList) publicIDs(ids []wamp.ID) []wamp.ID {
 	if index := v.index.Load(); index != nil {
 		return append(ids, index.publicIDs...)

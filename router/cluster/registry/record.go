@@ -14,15 +14,16 @@ import (
 )
 
 // Record is a registration, subscription, session or testament in the list that a router replicates to the others. For a
-// registration, Stamp is its position among the callees, assigned by the slot's owner. For any other record, Stamp is the
-// creation time. Both are in microseconds since 1970.
+// registration, Stamp orders it among the callees, and is assigned by the router that owns the procedure. For any other
+// record, Stamp is the creation time. Both are in microseconds since 1970.
 type Record struct {
 	Key    RecordKey
 	Stamp  uint64
 	Invoke Policy
 	Flags  RegistrationFlags
 	Detail cbor.ByteString
-	// EjectedUntil and EjectedAsUnavailable describe the callee's ejection; see the same fields of Entry.
+	// EjectedUntil is the Unix time until which the callee is skipped for failing calls, or 0. EjectedAsUnavailable is true
+	// if timeouts or unavailability alone suffice for that.
 	EjectedUntil         uint32
 	EjectedAsUnavailable bool
 	// PublicID is the id that clients see for a registration or subscription; see publicids.go. It never changes. 0 means
@@ -30,8 +31,8 @@ type Record struct {
 	PublicID wamp.ID
 }
 
-// RecordKey identifies a record in its member's list. A session has no URI, and the URI of a
-// testament is its number.
+// RecordKey identifies a registration, subscription, session or testament among those of one router. A session has no URI,
+// and the URI of a testament is its number.
 type RecordKey struct {
 	_       struct{} `cbor:",toarray"`
 	Kind    RecordKind
@@ -101,13 +102,13 @@ func (p *Procedure) Record(e *Entry) Record {
 	}
 }
 
-// Registrations returns the registrations of a member, in no order. It may be called while package
-// control changes the table.
+// Registrations returns the registrations at the router who, in no order. It may be called while package control changes the
+// table.
 func (t *Table) Registrations(who *Member) []Record {
 	return collect(t, who, (*Procedure).Record)
 }
 
-// RegistrationKeys returns the keys of a member's registrations. The keys of one procedure are adjacent.
+// RegistrationKeys returns the keys of the registrations at the router who. The keys of one procedure are adjacent.
 func (t *Table) RegistrationKeys(who *Member) []RecordKey {
 	return collect(t, who, func(p *Procedure, e *Entry) RecordKey { return p.Record(e).Key })
 }

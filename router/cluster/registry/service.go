@@ -12,12 +12,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
-// The active instance of a service is elected in an internal callee list, which clients can neither register nor call. That
-// list has one record, the candidacy, for each session that has registered a procedure of the service. The records of these
-// procedures refer to the service, and the procedures follow its election: their active callee is the session elected for
-// the service. So a take-over changes two records, however many procedures there are.
+// The active instance of a service is elected in the callee list of an internal pseudo-procedure, which clients can neither
+// register nor call. That list has one entry for each session that has registered a procedure of the service. The
+// registrations of these procedures only refer to the service, and their active callee is the session elected for the
+// service. So a take-over changes two entries, however many procedures there are.
 
-// servicePrefix begins the URI of a service's internal candidate list. Clients cannot register URIs that begin with "wamp.".
+// servicePrefix begins the URI of the internal pseudo-procedure that lists a service's instances. Clients cannot register
+// URIs that begin with "wamp.".
 const servicePrefix = "wamp.service."
 
 // ServiceKey returns the key of the internal list in which a service's active instance is elected. id is "namespace/name".
@@ -36,8 +37,8 @@ func (k ProcedureKey) ServiceID() string {
 	return k.URI[len(servicePrefix):]
 }
 
-// election connects a service's candidate list with the callee lists of its procedures. It exists while the service has a
-// candidate, or a registration refers to the service.
+// election connects the list of a service's instances, among which the active instance is elected, with the service's
+// procedures. It exists while that list is not empty, or a registration refers to the service.
 type election struct {
 	key  ProcedureKey
 	list atomic.Pointer[CalleeList]
@@ -67,8 +68,8 @@ func (t *Table) forgetIfUnused(e *election) {
 	}
 }
 
-// publishCandidates makes candidates the current candidate list for the procedures of service. Calls read the list from then
-// on, so it must not be modified any more.
+// publishCandidates replaces the list of instances in which calls of a service's procedures look up the active instance.
+// candidates must not be modified afterwards.
 func (t *Table) publishCandidates(service ProcedureKey, candidates *CalleeList) {
 	own := t.election(service)
 	own.list.Store(candidates)
@@ -116,8 +117,8 @@ func (e *election) setFollower(p *Procedure, follows bool) {
 	}
 }
 
-// namedServices returns the services that the records in v refer to. It returns none while a callee claims, holds or hands
-// over the procedure's own election.
+// namedServices returns the services that the registrations in v belong to. It returns none while a callee is being elected,
+// is active or is handing over for this procedure alone, outside of any service.
 func (t *Table) namedServices(p *Procedure, v *CalleeList) (named []*election) {
 	if !v.Held || v.FindTenured(func(*Entry) bool { return true }) != nil {
 		return nil
@@ -128,7 +129,7 @@ func (t *Table) namedServices(p *Procedure, v *CalleeList) (named []*election) {
 	return named
 }
 
-// serviceIDs appends to ids the distinct services that the callees' records refer to, in the order of the list.
+// serviceIDs appends to ids the distinct services that the registrations in v belong to, in the order of the list.
 func (v *CalleeList) serviceIDs(ids []string) []string {
 	if index := v.index.Load(); index != nil {
 		return append(ids, index.services...)
@@ -139,8 +140,9 @@ func (v *CalleeList) serviceIDs(ids []string) []string {
 	return ids
 }
 
-// followed returns the service in named whose election governs v, or nil if named is empty. It prefers a service whose
-// active instance has registered the procedure in it, with the largest term, and otherwise returns the first.
+// followed returns the service whose active instance gets the calls of v, among the services named by v's registrations, or
+// nil if there are none. It prefers a service whose active instance has registered the procedure as part of that service,
+// and among those the largest term. Otherwise it returns the first.
 func (v *CalleeList) followed(named []*election) *election {
 	if len(named) == 0 {
 		return nil
@@ -158,8 +160,8 @@ func (v *CalleeList) followed(named []*election) *election {
 	return best
 }
 
-// settleDisputes is called after the candidates of service have changed. For each procedure whose records refer to this
-// service and to another one, it decides again which service's election applies.
+// settleDisputes is called after the instances of service or their states have changed. For each procedure that some routers
+// assign to this service and some to another, it decides again which service's active instance gets the calls.
 func (t *Table) settleDisputes(service ProcedureKey) {
 	found, ok := t.elections.Load(service)
 	if !ok {
@@ -174,8 +176,8 @@ func (t *Table) settleDisputes(service ProcedureKey) {
 	}
 }
 
-// listDeclaration returns the declaration that configures the callee list of key, or nil. The candidate list of a
-// load-balanced service only elects the instance that runs the background job, so it does not use the service's invocation
+// listDeclaration returns the settings for building the callee list of key, or nil. The instance list of a load-balanced
+// service only serves to elect the instance that runs the background job, so it does not use the service's invocation
 // policy.
 func (t *Table) listDeclaration(key ProcedureKey) *Declaration {
 	d := t.Declaration(key)
@@ -218,8 +220,9 @@ func (v *CalleeList) SameSession(e *Entry) *Entry {
 	return v.FindSession(e.Member, e.Session)
 }
 
-// elected returns the list in which the callee e is a candidate, which is v or its service's candidate list, and e's entry
-// there. The entry is nil if e's session is no candidate of the service, or e does not refer to the service.
+// elected returns the list and the entry that hold the election state of the callee e. These are v and e, or for a procedure
+// of a service, the service's list of instances and the session's entry there. The entry is nil if the session is not in
+// that list, or e does not belong to the service.
 func (v *CalleeList) elected(e *Entry) (*CalleeList, *Entry) {
 	if v.service == nil {
 		return v, e
@@ -255,7 +258,8 @@ func (v *CalleeList) Served() bool {
 	return v.SameSession(holder) != nil
 }
 
-// covering maps a realm to an index of its services' patterns, which declare all procedures that they match.
+// covering maps a realm to an index of the URI patterns in its WampServices, to find the settings of procedures that are not
+// configured individually.
 type covering map[string]*pattern.Index[servicePattern]
 
 type servicePattern struct {

@@ -36,7 +36,7 @@ func (t sessionTable) freeElement(session wamp.ID) *uint32 {
 	return &t[at]
 }
 
-// find returns the first of the entries that belongs to a member's session, or nil.
+// find returns the first of the entries that belongs to session at the router member, or nil.
 func (t sessionTable) find(entries []Entry, member *Member, session wamp.ID) *Entry {
 	for at := t.start(session); ; at = t.next(at) {
 		i := int(atomic.LoadUint32(&t[at])) - 1

@@ -10,14 +10,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// SlotCount is the number of slots that procedures are hashed to. Routers own whole slots, so this number bounds the size of
-// an ownership claim, and how evenly routers share the work.
+// SlotCount is the number of slots, the buckets that procedures are hashed to. Each slot is owned by one router, so this
+// number bounds the size of a message that claims ownership, and how evenly routers share the work.
 const SlotCount = 1024
 
-// SlotID is the number of a slot, less than SlotCount.
+// SlotID is the number of a slot (a hash bucket of procedures), less than SlotCount.
 type SlotID uint16
 
-// RegistrationID returns the hash of a procedure's name, which determines its slot on every replica. Different
+// RegistrationID returns the hash of a procedure's name, which selects the same bucket (slot) on every replica. Different
 // names can have the same hash: Table.IDOf returns an id that identifies the procedure.
 func RegistrationID(realm string, match Match, uri string) wamp.ID {
 	return namehash.Sum('r', realm, match, uri)
@@ -28,16 +28,16 @@ func SubscriptionID(realm string, match Match, topic string) wamp.ID {
 	return namehash.Sum('s', realm, match, topic)
 }
 
-// SlotOf returns the slot of the procedure with this registration id.
+// SlotOf returns the hash bucket of the procedure with this registration id.
 func SlotOf(id wamp.ID) SlotID { return SlotID(uint64(id) >> 3 % SlotCount) }
 
-// HashOf returns the hash of a member's name.
+// HashOf returns the hash of a router process's id.
 func HashOf(id member.ID) uint64 { return xxhash.Sum64String(string(id)) }
 
-// Score returns the weight of a member for a slot in rendezvous hashing (Thaler and Ravishankar,
-// 1998). The member is given by the hash of its name. The one with the highest score is the
-// candidate owner of the slot. When a member joins or leaves, only the slots that it wins or loses
-// move. The mixing function is that of SplitMix64 (Steele, Lea and Flood, 2014).
+// Score returns a router's weight for the bucket of procedures s in rendezvous hashing (Thaler and Ravishankar, 1998).
+// member is the hash of the router's id. The router with the highest score should own the bucket. When a router joins or
+// leaves, only the buckets that it wins or loses move. The mixing function is that of SplitMix64 (Steele, Lea and Flood,
+// 2014).
 func Score(member uint64, s SlotID) uint64 {
 	return mix(member + (uint64(s)+1)*0x9e3779b97f4a7c15)
 }
@@ -49,7 +49,7 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// SlotSet is a set of slots.
+// SlotSet is a bit set of slots, the hash buckets of procedures.
 type SlotSet [SlotCount / 64]uint64
 
 // Add adds a slot.

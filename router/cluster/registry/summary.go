@@ -6,11 +6,13 @@ import "github.com/wamp-operator/wamp-operator/internal/callsettings"
 // summary, so that a callee can be added without a scan of the others.
 type summary struct {
 	flags RegistrationFlags // the union of the callees' flags
-	// local, ejected and drained count the callees that are local, that are ejected, and that are drained and not active.
+	// local counts the callees at this router, and ejected the callees that were ejected for failing calls. drained counts
+	// the callees that are not active and must not become active.
 	local, ejected, drained int
-	// unavailable counts the ejected callees that would be ejected even without outlierDetection.errors.
+	// unavailable counts the callees that were ejected for timeouts or unavailability alone, without the errors in
+	// outlierDetection.errors.
 	unavailable int
-	// latest is the last position in the order of succession: the largest Stamp or Place of any callee.
+	// latest is the largest registration sequence number or take-over position of any callee.
 	latest uint64
 	// Each of the following fields is true if at least one callee has the property.
 	needsHolder    bool
@@ -58,8 +60,8 @@ func (v *CalleeList) summary() summary {
 	return s
 }
 
-// LatestPlace returns the last position in the order of succession: the largest Stamp or Place of any callee, or 0 for an
-// empty list.
+// LatestPlace returns the largest registration sequence number or take-over position of any callee, or 0 for an empty list.
+// A callee with a larger position counts as the newest.
 func (v *CalleeList) LatestPlace() uint64 { return v.summary().latest }
 
 // derive sets the fields of a new list that follow from its callees, its policy and its declaration, which may be nil.
@@ -78,8 +80,8 @@ func (v *CalleeList) derive(invoke Policy, declared *Declaration) {
 	v.allDrained = v.Held && s.drained == len(v.Entries)
 }
 
-// effectivePolicy returns the declared policy if it overrides, else the policy of the oldest
-// callee.
+// effectivePolicy returns the invocation policy of a callee list: the configured policy if it overrides the callees' own, or
+// else the policy that the oldest callee registered with.
 func effectivePolicy(entries []Entry, declared *Declaration) Policy {
 	switch {
 	case declared != nil && declared.Override:

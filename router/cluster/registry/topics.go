@@ -28,11 +28,11 @@ type Topic struct {
 	Realm string
 	URI   string
 	Match Match
-	// ID is the public subscription id from the first record that this replica received for the topic. It is unique among
-	// topics.
+	// ID is the subscription id that clients see, taken from the first subscription to the topic that this replica learned
+	// of. It is unique among topics.
 	ID wamp.ID
-	// otherIDs holds the different public ids that other replicas gave to concurrent first subscribers. Only package control
-	// uses it.
+	// otherIDs holds further subscription ids of the topic. They arise when its first subscribers arrive at several replicas
+	// at once, and each replica picks an id. Only package control uses it.
 	otherIDs []wamp.ID
 
 	// remote are the other replicas with subscribers. The slice is replaced and never modified.
@@ -41,8 +41,8 @@ type Topic struct {
 	all *topics
 
 	mu sync.Mutex
-	// subscribers is sorted by stamp and session. Thousands can leave at once, so a removed subscriber stays as a tombstone
-	// with a nil Member until half of the elements are tombstones. left counts the tombstones.
+	// subscribers is sorted by time of subscription, then by session. Thousands can leave at once, so a removed subscriber
+	// stays as a tombstone with a nil Member until half of the elements are tombstones. left counts the tombstones.
 	subscribers []Subscriber
 	left        int
 }
@@ -156,7 +156,8 @@ func (s *topics) Remove(t *Topic, who *Member, session wamp.ID) (last bool) {
 	return s.RemoveSubscriber(t, Subscriber{Session: session, Member: who})
 }
 
-// RemoveSubscriber is like Remove, but avoids a linear search if subscriber.Stamp is set.
+// RemoveSubscriber removes a subscriber, and reports whether it was the last, in which case the topic is removed too. It
+// avoids a linear search if subscriber.Stamp is set.
 func (s *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) {
 	who := subscriber.Member
 	t.mu.Lock()

@@ -25,7 +25,7 @@ const (
 
 	// AllCallees is the group of every call and callee if spec.traffic does not split the list.
 	AllCallees = 0
-	// NoGroup is the group of a call if all callees are drained or out of reach.
+	// NoGroup is the spec.traffic group of a call if all callees are drained or out of reach.
 	NoGroup = -1
 )
 
@@ -69,7 +69,7 @@ func (t *Table) TrafficRuleOf(traffic *Traffic, e *Entry) int {
 type trafficSplit struct {
 	traffic *Traffic
 	groups  []group // index 0, AllCallees, is unused
-	// drained is the number of callees in drained groups.
+	// drained is the number of callees in groups that get 0 percent of the calls.
 	drained int
 	// keylessCalls counts the calls without a key. The count determines the traffic group of the next such call. Successive callee
 	// lists of a procedure share it.
@@ -82,7 +82,7 @@ type group struct {
 	drained bool
 }
 
-// divide splits the unpublished list v into the groups of spec.traffic. before is the list that v replaces.
+// divide splits the new callee list v into the groups of spec.traffic. before is the list that v replaces.
 func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 	if d == nil || d.Traffic == nil || len(d.Traffic.Rules) == 0 || len(d.Traffic.Rules) > maxRules || !v.Open() {
 		return
@@ -100,7 +100,8 @@ func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 	case unchanged:
 		lists = t.extendGroups(v, before.division)
 	default:
-		// The entries' groups change, and calls still read the backing array that is shared with before.
+		// Copy the entries before changing their traffic groups: calls still read them through the previous list, which
+		// shares the backing array.
 		v.Entries = slices.Clone(v.Entries)
 		v.buildIndex()
 		lists = t.formGroups(v, d.Traffic, false)
@@ -229,8 +230,9 @@ func (v *CalleeList) positionOf(s *Skip) int {
 	return int(s.Position-1) % positions
 }
 
-// pick returns the group whose range contains position. If that group is not usable, its range is divided among the usable
-// groups by their shares. So the calls of the other groups stay where they are.
+// pick returns the traffic group for a call. Each group covers a range of numbers as wide as its share, and position is the
+// call's number. If the matching group is not usable, its range is divided among the usable groups by their shares. So the
+// calls of the other groups stay where they are.
 func (d *trafficSplit) pick(position int, usable func(*group) bool) int {
 	own := 1
 	for ; position >= d.groups[own].width; own++ {
@@ -270,8 +272,8 @@ const (
 	groupHealthy
 )
 
-// health returns the state of the best callee that group g has for a call, busy or not. For a call with a key, a
-// reconnecting instance counts as present, since it keeps its keys.
+// health returns the state of the healthiest callee that traffic group g offers for a call, busy or not. For a call that is
+// routed by a key, a reconnecting instance counts as present, since calls with its keys wait for it.
 func (v *CalleeList) health(g *group, s *Skip) groupHealth {
 	health := groupEmpty
 	if g.drained {
@@ -316,8 +318,9 @@ func (v *CalleeList) TrafficState() TrafficState {
 	return state
 }
 
-// GroupCursor returns a pointer to the round-robin cursor of traffic group g: the stamp of the callee that got the group's
-// last call. Each group has its own rotation, which restarts when the slot gets a new owner. RotationMu must be held.
+// GroupCursor returns a pointer to the round-robin cursor of traffic group g: the registration sequence number of the callee
+// that got the group's last call. Each group has its own rotation, which restarts when another router takes over the
+// procedure. RotationMu must be held.
 func (r *Rotation) GroupCursor(g int) *uint64 {
 	if r.groups == nil {
 		r.groups = new([maxRules + 2]uint64)

@@ -34,8 +34,9 @@ func (r *Reconciler) updateUnsupported(s *scope) bool {
 		if !seen {
 			known = before[build]
 		}
-		// While other routers serve, ignore a router that has never loaded a snapshot. It then blocks a downgrade, instead
-		// of having realms removed from the working routers.
+		// While any router is ready, ignore the fields refused by a router that has never loaded a snapshot, such as the
+		// first pod of a downgrade. All routers get the same snapshot, so omitting what that router refuses could remove
+		// realms from the working routers. Instead it stays unready, which halts the rollout.
 		if replica := s.view.Replicas[s.pods[i].Name]; replica.Connected && replica.State != nil && (replica.State.Documents.Hash != "" || !serving) {
 			known = r.snapshots().AppendUnsupported(known, s.name, replica.State.Documents)
 		}

@@ -28,7 +28,8 @@ type observation struct {
 	refusal *v1alpha1.RouterRefusedRegistration
 	// hasOptional is true if an entry in a WampService's spec.procedures is optional.
 	hasOptional bool
-	// entrySkipsWait is true if an entry in a WampService's spec.procedures sets duringHandover to Overlap or End.
+	// entrySkipsWait is true if an entry in a WampService's spec.procedures sets duringHandover to Overlap or End, so that a
+	// handover to another instance does not wait for that procedure's open calls.
 	entrySkipsWait bool
 	// failoverIgnored is true if a router does not support spec.failover. majority is true if the WampCluster has
 	// partitionPolicy Majority. Both are set only if the object has spec.failover.

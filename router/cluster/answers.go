@@ -6,15 +6,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// One batch of callbacks can answer many requests of each session. The callbacks defer their writes with a backlog.Via, so
-// that a session gets its answers in one write, and its connection needs no writer goroutine.
+// One batch of callbacks can answer many requests of each session. Their writes are buffered and flushed together, so that a
+// session gets its answers in one write, and its connection needs no writer goroutine.
 
 const (
 	// callbacksPerWrite is the maximum number of callbacks that run before their buffered answers are flushed to the
 	// clients.
 	callbacksPerWrite = 256
 	// maxInlineFlushes is the maximum number of connections that the callback goroutine flushes itself, instead of starting
-	// a goroutine. Flushing delays later callbacks, which may announce a term or a lease.
+	// a goroutine. Flushing delays later callbacks, which may be urgent, such as the answer to a lease request.
 	maxInlineFlushes = 16
 )
 
@@ -22,7 +22,7 @@ const (
 // those methods may use it.
 func (r *Realm) AnswerVia() *backlog.Via { return r.node.answers }
 
-// runCallbacks calls callbacks in their order, and writes their answers.
+// runCallbacks calls callbacks in order, and flushes the messages that they have buffered for clients.
 func (n *Node) runCallbacks(callbacks []func()) {
 	for part := range slices.Chunk(callbacks, callbacksPerWrite) {
 		for _, callback := range part {

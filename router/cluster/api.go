@@ -51,10 +51,10 @@ type Host interface {
 	// Meta is called for each meta event in the cluster, from one goroutine. A realm's events arrive in order, except that a
 	// change of the active callee can overtake events of other kinds.
 	Meta(e *control.MetaEvent)
-	// Message handles a message of Realm.SendToSession about a session that is connected here.
+	// Message handles a message about a local session, which any router may have sent with Realm.SendToSession.
 	Message(realm string, session wamp.ID, message []byte)
-	// Revoke removes a registration from a local session. It is called if an older callee turns out to have registered the
-	// same procedure with policy single while the cluster was split.
+	// Revoke removes a registration from a local session. It is called if the registration has lost a conflict under the
+	// policy single, as when another callee registered the same procedure during a network partition.
 	Revoke(realm string, session, registration wamp.ID)
 	// Kept yields the events of a realm that this replica keeps: retained events and the history of
 	// topics. Another replica has requested them with Realm.RequestKeptEvents. The yielded event is
@@ -70,7 +70,8 @@ type Host interface {
 	Pending(f func(Callee, Caller))
 }
 
-// The contract with the dealer. The documentation of the fields and methods is at the types in package calls.
+// The types through which the dealer passes calls to the cluster and receives them. Package calls documents their fields and
+// methods.
 type (
 	// Callee is a session connected to this replica that registered a procedure.
 	Callee = calls.Callee

@@ -13,8 +13,9 @@ func (r *Realm) MaxAttempts(uri string) (most int) {
 	return r.node.calls.Settings(r.name, uri, r.serving(uri)).MaxAttempts
 }
 
-// CanResend reports whether calls of a registration may be delivered again, and a reachable callee other than session
-// exists. If only some URIs below a pattern are idempotent, calls of the others carry the flag LastAttempt.
+// CanResend reports whether a lost call of a registration may be retried at another callee: the procedure is idempotent, and
+// has a reachable callee other than session. If only some URIs below a pattern are idempotent, the flag LastAttempt prevents
+// retries for the others.
 func (r *Realm) CanResend(registration, session wamp.ID) bool {
 	p, ok := r.node.table.Procedures.Get(registration)
 	if !ok {

@@ -9,8 +9,8 @@ import (
 // of this router's callees. It takes constant time.
 func (n *Node) Census() (undeclared, local int) { return n.table.Census() }
 
-// DeclaredKeys yields the keys of the registered procedures that are declared, in no order. It does not visit undeclared
-// procedures.
+// DeclaredKeys yields the keys of the registered procedures that have a WampProcedure or WampService, in no order. It does
+// not scan the other procedures.
 func (n *Node) DeclaredKeys(yield func(registry.ProcedureKey) bool) {
 	for _, p := range n.table.DeclaredProcedures() {
 		if !p.Key.IsService() && !yield(p.Key) {

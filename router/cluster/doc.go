@@ -25,9 +25,9 @@
 //   - internal/barrier: the order of a session's calls and events with its on_join and on_leave;
 //   - internal/core: control and calls joined to one router without I/O, which the simulation runs too.
 //
-// The node drives the core with gossip (node.go), links (nodelinks.go) and the clock (driver.go). Each input is processed in
-// a step, under the core's mutex. The resulting callbacks and meta events are queued for separate goroutines, so a slow
-// receiver delays no step.
+// A Node feeds the state machine in package core with gossip (node.go), messages from other routers (nodelinks.go) and the
+// time (driver.go). Each input is processed under one mutex, which is called a step. The resulting callbacks and meta events
+// are queued for separate goroutines, so a slow receiver delays no input.
 //
 // # Locks
 //

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// SinceLastStep returns how long ago the control state machine began its last step, or 0 before the first step. It takes no
-// lock.
+// SinceLastStep returns how long ago the cluster's state machine began to handle its last input, or 0 before the first
+// input. It takes no lock.
 func (n *Node) SinceLastStep() time.Duration {
 	last := n.table.LastStep.Load()
 	if last == 0 {
@@ -18,7 +18,7 @@ func (n *Node) SinceLastStep() time.Duration {
 	return time.Duration(registry.MonotonicNanos(time.Now()) - last)
 }
 
-// driver runs the core of a node on the wall clock, with goroutines.
+// driver implements core.Driver for production: it runs a Node's state machine with the real clock and with goroutines.
 type driver struct{ node *Node }
 
 // Now implements core.Driver.
@@ -35,7 +35,7 @@ func (d *driver) Output(out control.Output) {
 	n := d.node
 	n.callbacks.add(out.Callbacks...)
 	if len(out.Revoked)+len(out.SessionMessages) > 0 {
-		n.callbacks.add(n.writeAnswers) // flush first: the host may block on a session
+		n.callbacks.add(n.writeAnswers) // flush first: the following callbacks may block on a session
 	}
 	for _, k := range out.Revoked {
 		n.callbacks.add(func() { n.host.Revoke(k.Realm, k.Session, n.table.IDOf(k.Procedure())) })

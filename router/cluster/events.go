@@ -37,8 +37,8 @@ func (r *Realm) subscriptionKey(s Subscription) registry.RecordKey {
 }
 
 // Publish sends an event to the other replicas that have subscribers of its topic, or to all of them. Events keep the order
-// in which Publish was called. It blocks while the realm has too many events in transit to a replica, provided that this
-// replica delivers some every 10 s. Then it waits briefly for slow subscribers on other replicas.
+// in which Publish was called. It blocks while the realm has too many events in transit to another replica, as long as some
+// of them are delivered every 10 s. Then it waits briefly for slow subscribers on other replicas.
 func (r *Realm) Publish(e *Event) { r.node.events.Publish(r.name, e) }
 
 // RequestKeptEvents asks the other replicas for the realm's retained events and event history, which are passed to

@@ -17,8 +17,8 @@ func (n *Node) ForgetRealm(name string) {
 	n.events.ForgetRealm(name)
 }
 
-// ForgetMembers drops the references to members that have been gone since its previous call. It must be called by one
-// goroutine.
+// ForgetMembers drops the references to routers that were already gone at its previous call, so that their memory can be
+// freed. Only one goroutine may call it.
 func (n *Node) ForgetMembers() {
 	n.calls.ExpireOwnerLookups()
 	before := n.goneMembers

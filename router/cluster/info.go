@@ -45,7 +45,7 @@ func (n *Node) Procedure(key registry.ProcedureKey) (registry.ProcedureInfo, boo
 	return info, len(info.Callees) > 0
 }
 
-// Declared reports whether a WampProcedure declares the procedure.
+// Declared reports whether a WampProcedure or WampService declares the procedure.
 func (n *Node) Declared(key registry.ProcedureKey) bool { return n.table.Declaration(key) != nil }
 
 // ProcedureCount returns the number of procedures that have callees.
@@ -188,13 +188,15 @@ func (r *Realm) Procedure(match registry.Match, uri string) (registry.ProcedureI
 	return registered(info)
 }
 
-// registered returns info without the callees that have left. The bool is true if callees remain and info is not a service.
+// registered returns info without the callees that have left. The bool is true if callees remain, and info describes a real
+// procedure instead of the registry's internal entry for a service.
 func registered(info registry.ProcedureInfo) (registry.ProcedureInfo, bool) {
 	info.Callees = slices.DeleteFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Left })
 	return info, len(info.Callees) > 0 && !info.IsService()
 }
 
-// Declared returns the policy that is declared for exactly this URI and match.
+// Declared returns the invocation policy that a WampProcedure or WampService sets for this URI and match, and reports
+// whether there is one.
 func (r *Realm) Declared(match registry.Match, uri string) (registry.Policy, bool) {
 	d := r.node.table.Declaration(registry.ProcedureKey{Realm: r.name, Match: match, URI: uri})
 	if d == nil {

@@ -76,7 +76,8 @@ func (r *Realm) HeldCalls() (n int) {
 	return n
 }
 
-// QueuedCalls returns the number of calls of the realm that wait here until a callee has room.
+// QueuedCalls returns the number of the realm's calls that are queued at this router because their callees are busy, or
+// behind earlier calls.
 func (r *Realm) QueuedCalls() (n int) {
 	r.node.calls.EachQueueOf(r.name, func(q *waiting.Queue) { n += q.Len(waiting.ForRoom) + q.Len(waiting.Behind) })
 	return n

@@ -26,7 +26,8 @@ type metaQueue struct {
 	wake chan struct{} // contains a token if events may be waiting
 
 	mu sync.Mutex
-	// byRealm and order hold the realms with an event that is waiting or being published. order[0] is being served.
+	// byRealm and order hold the queues of the realms with an event that is waiting or being published. order is their
+	// round-robin order, with the current realm first.
 	byRealm map[string]*realmEvents
 	order   []*realmEvents
 	spare   *realmEvents // an empty value that is kept for reuse

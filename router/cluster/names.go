@@ -11,7 +11,8 @@ import (
 // registered, or while HoldProcedureID reserves the ID.
 func (n *Node) ProcedureID(key registry.ProcedureKey) wamp.ID { return n.table.IDOf(key) }
 
-// ProcedureIDsWithHash returns this replica's IDs of all procedures whose RegistrationID equals hash.
+// ProcedureIDsWithHash returns this router's local IDs of all procedures whose names have the given hash, as computed by
+// RegistrationID.
 func (n *Node) ProcedureIDsWithHash(hash wamp.ID) []wamp.ID { return n.table.IDsWithHash(hash) }
 
 // ProcedureID returns the ID that this replica uses for a procedure of the realm. It is stable while the procedure is
@@ -44,7 +45,8 @@ func (r *Realm) PublicID(registration, session wamp.ID) wamp.ID {
 	return p.PublicID()
 }
 
-// FindPublicID returns the id that this replica uses for the procedure that clients know by a public id.
+// FindPublicID translates the registration ID that clients see to this router's local ID of the procedure. It returns false
+// if the realm has no such registration.
 func (r *Realm) FindPublicID(public wamp.ID) (wamp.ID, bool) {
 	p, ok := r.node.table.FindPublic(public)
 	if !ok || p.Key.Realm != r.name {

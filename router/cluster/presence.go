@@ -8,16 +8,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/events"
 )
 
-// Package barrier explains how the calls and events of a session stay between its on_join and its on_leave. This file
-// has the methods that a session uses for that, and connects the barriers with the queues of the node.
+// Subscribers must see a session's calls and events after its on_join and before its on_leave, even across routers. Package
+// barrier explains how. This file contains the methods with which a session waits for that order.
 
 // SubscribedElsewhere reports whether a topic has a subscriber on another replica.
 func (r *Realm) SubscribedElsewhere(topic string) bool {
 	return len(r.node.table.Topics.Receivers(r.name, topic)) > 0
 }
 
-// AfterMetaEvents calls done when the meta events of this replica's changes so far were published to
-// all subscribers of a topic. done must not block.
+// AfterMetaEvents calls done once the meta events for all registry changes that this router has made so far are published at
+// every router with subscribers of topic, and here. done must not block.
 func (r *Realm) AfterMetaEvents(topic string, done func()) {
 	n := r.node
 	here := func() { n.metaEvents.after(func(realm string) bool { return realm == r.name }, done) }
@@ -70,7 +70,7 @@ func (n *Node) afterSubscribed(done func()) {
 // afterAcknowledgedMetaEvents calls done once the meta events of all changes that this router has acknowledged are published
 // in the selected realms.
 func (n *Node) afterAcknowledgedMetaEvents(realms func(string) bool, done func()) {
-	// Taking the mutex waits for a running step, which may have acknowledged a change but not yet queued its meta events.
+	// Lock to wait for the state machine, which may have acknowledged a registry change but not yet queued its meta events.
 	n.callbacks.add(func() {
 		n.core.Lock()
 		defer n.core.Unlock()

@@ -19,16 +19,15 @@ func (r *Realm) Call(c *Call) Waiter {
 	return r.node.calls.Call(r.name, c)
 }
 
-// Continue sends a further piece of a progressive call (a CALL with the same request) to its callee
-// on another replica. call is the last number that Caller.Sent received. If it returns a Waiter,
-// the caller must wait for it and call Continue again. A piece of a call that is over is dropped.
+// Continue sends a further piece of a progressive call (a CALL with the same request) to its callee on another replica. call
+// is the call's number, as last passed to Caller.Sent. If it returns a Waiter, the caller must wait for it and call Continue
+// again. A piece of a call that is over is dropped.
 func (r *Realm) Continue(call uint64, c *Call) Waiter {
 	return r.node.calls.Continue(call, c)
 }
 
-// Cancel interrupts a call at its callee on another replica. call is the last number that
-// Caller.Sent received. No further answer is expected, except with Kill. If the call waits, or no
-// callee has received it yet, it ends here. With Kill it is answered then.
+// Cancel interrupts a call at its callee on another replica. call is the call's number, as last passed to Caller.Sent. A
+// call that no callee has received yet ends at this router. In either case, an answer follows only in the cancel mode Kill.
 func (r *Realm) Cancel(call uint64, i *Interruption) {
 	r.node.calls.Cancel(call, i)
 }
@@ -45,10 +44,10 @@ func (r *Realm) Return(d *Delivery) {
 	r.node.calls.Return(r.name, d)
 }
 
-// Retry routes a call of an idempotent procedure again, after an Answer with Lost set. It never blocks and may be called
-// from any goroutine. c and the data it points to must not change until the call has ended. With roundrobin, the call goes
-// to the next callee in the rotation. If no callee accepts the call within 10 s, the answer is wamp.error.canceled, since
-// the lost callee may have executed the call.
+// Retry routes a call of an idempotent procedure again, after its callee was lost (Answer.Lost). It never blocks and may be
+// called from any goroutine. c and the data it points to must not change until the call has ended. With roundrobin, the call
+// goes to the next callee in the rotation. If no callee accepts the call within 10 s, the answer is wamp.error.canceled,
+// since the lost callee may have executed the call.
 func (r *Realm) Retry(c *Call) {
 	r.node.calls.Retry(r.name, c)
 }
@@ -59,14 +58,15 @@ func (r *Realm) Ended(via *backlog.Via, registration, session wamp.ID) {
 	r.node.calls.Ended(via, registration, session)
 }
 
-// CallFailed records that a local callee has failed a call: it did not answer in time, or answered that it is not available.
-// period is the period number that h had when the call was delivered. The callee may hold its own locks.
+// CallFailed records for outlier detection that a local callee has failed a call: it did not answer in time, or answered
+// that it is not available. period is h's count of ended ejections when the call was delivered, so that calls from before
+// the callee's last readmission are ignored. The callee may hold its own locks.
 func (r *Realm) CallFailed(h *CalleeHealth, period uint32, registration, session wamp.ID) {
 	r.node.calls.CallFailed(h, period, registration, session)
 }
 
-// AwaitCalls blocks until a session's earlier calls of a procedure have reached this replica's callees, or are queued for a
-// busy callee. Such calls may be in transit through the procedure's owner. It waits at most a second.
+// AwaitCalls blocks until a session's earlier calls of a procedure have reached this router's callees, or are queued for a
+// busy callee. Such calls may be in transit through another router, which chooses their callees. It waits at most a second.
 func (r *Realm) AwaitCalls(ctx context.Context, via *backlog.Via, o *Order, registration wamp.ID) {
 	r.node.calls.AwaitCalls(ctx, r.name, via, o, registration)
 }
@@ -78,8 +78,8 @@ func (r *Realm) InFlight(call uint64) bool {
 }
 
 // Withdraw removes a call from its queue if it waits at this replica and has never reached a callee. If it returns true, no
-// callee will get the call, and the cluster will not answer it. call is the last number that Caller.Sent received. No lock
-// of the dealer may be held.
+// callee will get the call, and the cluster will not answer it. call is the call's number, as last passed to Caller.Sent. No
+// lock of the dealer may be held.
 func (r *Realm) Withdraw(call uint64) bool {
 	return r.node.calls.Withdraw(call)
 }
@@ -90,8 +90,8 @@ func (r *Realm) Waits(call uint64) bool {
 	return r.node.calls.Waits(call)
 }
 
-// QueueDeadline returns when spec.queue refuses a call that waits for a busy callee. It returns false for all other calls.
-// call is the last number that Caller.Sent received. No lock of the dealer may be held.
+// QueueDeadline returns when a call that is queued for a busy callee times out under spec.queue. It returns false for all
+// other calls. call is the call's number, as last passed to Caller.Sent. No lock of the dealer may be held.
 func (r *Realm) QueueDeadline(call uint64) (time.Time, bool) {
 	return r.node.calls.QueueDeadline(call)
 }

@@ -42,12 +42,14 @@ func (n *Node) Resign(session wamp.ID, endCalls func()) {
 	}
 }
 
-// Declaration returns the declaration that applies to a procedure, or nil. It must not be modified.
+// Declaration returns the settings that a WampProcedure or WampService defines for a procedure, or nil. They must not be
+// modified.
 func (n *Node) Declaration(key registry.ProcedureKey) *registry.Declaration {
 	return n.table.Declaration(key)
 }
 
-// DeclaredAs returns the key of the declaration of a procedure: its own, or that of a pattern of its service.
+// DeclaredAs returns the key under which a procedure's settings are declared: key itself, or the key of the WampService
+// pattern that matches it.
 func (n *Node) DeclaredAs(key registry.ProcedureKey) registry.ProcedureKey {
 	return n.table.DeclaredAs(key)
 }
@@ -176,5 +178,5 @@ func (n *Node) ListedProcedures(service registry.ProcedureKey) (keys []registry.
 	return keys
 }
 
-// MaySplit reports whether this replica belongs to a cluster that serves on both sides of a split.
+// MaySplit reports whether this router belongs to a cluster that keeps serving on both sides of a network partition.
 func (n *Node) MaySplit() bool { return n.gossip != nil && n.table.Quorum.Load() == 0 }

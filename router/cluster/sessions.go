@@ -16,8 +16,8 @@ func (r *Realm) Joined(s *registry.SessionInfo) {
 	r.insert(r.sessionKey(s), sessionDetail(s), insertAtOnce)
 }
 
-// JoinedUncounted is like Joined, for a session that other replicas need not count against any limit. During a burst of
-// requests, the announcement is batched with this replica's next change, at most one tickInterval later.
+// JoinedUncounted announces a session that the other routers need not count against any limit. During a burst of requests,
+// the announcement is batched with this router's next registry change, at most one tickInterval later.
 func (r *Realm) JoinedUncounted(s *registry.SessionInfo) {
 	r.insert(r.sessionKey(s), sessionDetail(s), (*control.Machine).InsertSession)
 }
@@ -53,7 +53,7 @@ func (r *Realm) testamentKey(session wamp.ID, number uint64) registry.RecordKey 
 
 func insertAtOnce(m *control.Machine, record registry.Record) { m.InsertOwn(record, nil) }
 
-// insert calls add to put a new record into this router's list, unless the list already contains the key k.
+// insert calls add to put a local session or testament into the replicated registry, unless the key k is already there.
 func (r *Realm) insert(k registry.RecordKey, detail []byte, add func(*control.Machine, registry.Record)) {
 	r.node.core.StepInOrder(r.name, k.Session, func(m *control.Machine) {
 		_, ok := m.OwnRecord(k)

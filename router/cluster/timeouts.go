@@ -32,7 +32,8 @@ func (r *Realm) DeclaredTimeout(registration wamp.ID) time.Duration {
 	return r.node.calls.Settings(r.name, p.Key.URI, p).Timeout
 }
 
-// FinishWithin returns the declared failover.finishWithin of a procedure. 0 means that it has no failover.
+// FinishWithin returns a procedure's failover.finishWithin: how long its active callee may take to finish its calls in a
+// handover. It returns 0 for a procedure without failover.
 func (r *Realm) FinishWithin(match registry.Match, uri string) time.Duration {
 	declared := r.node.table.Declaration(ProcedureKey{Realm: r.name, Match: match, URI: uri})
 	if declared == nil || declared.Failover == nil {

@@ -84,9 +84,9 @@ func (h *hub) readWindows(ctx context.Context) {
 	}
 }
 
-// wantedWindows returns the router to query for undeclared procedures, and a map from each open page's query to its cached
-// answer. An answer is nil if it must be fetched. The router is nil if there is no primary, or if the primary's state stream
-// includes all procedures.
+// wantedWindows returns the queries (windows) with which the open browser pages list procedures that have no WampProcedure
+// or WampService, and the router to send them to. The map holds each query's cached answer, or nil if it must be fetched.
+// Both results are nil if no router is selected as the pages' data source, or if that router already streams all procedures.
 func (h *hub) wantedWindows() (*peer, map[window]*windowContent) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -50,7 +50,9 @@ type LeadingArg struct {
 	Complete             cobra.CompletionFunc
 }
 
-// Commands returns the client commands listed in names. name is the program's name in help texts. first may be nil.
+// Commands returns the client subcommands that names selects, such as "call" and "publish". The parameter name is the
+// program as help texts show it, such as "kubectl wamp". If first is not nil, each subcommand takes that positional argument
+// before its own.
 func Commands(name string, first *LeadingArg, connect Connect, names ...string) []*cobra.Command {
 	t := &commandEnv{connect: connect}
 	chosen := slices.DeleteFunc(t.commands(name), func(cmd *cobra.Command) bool { return !slices.Contains(names, cmd.Name()) })

@@ -150,7 +150,8 @@ func (g *ClosedGates) unregisteredNotes(ctx context.Context) (map[string]string,
 	for i := range realms.Items {
 		notes[realms.Items[i].Namespace] = undeclared
 	}
-	// If several WampProcedures or WampServices are not accepted, always name the same one, so that the note is stable.
+	// If several WampProcedures or WampServices of a namespace are not accepted, always name the same one, so that the text
+	// of the pods' Kubernetes events does not change between runs.
 	refusals := map[string]string{}
 	declare := func(kind string, object *metav1.ObjectMeta, status []metav1.Condition) {
 		notes[object.Namespace] = unregistered

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// pendingAsk is a local session's REGISTER that waits for approval by the procedure's owner.
+// pendingAsk is a local session's REGISTER that waits for approval by the router that owns the procedure.
 type pendingAsk struct {
 	number     uint64
 	key        registry.RecordKey
@@ -25,7 +25,7 @@ type pendingAsk struct {
 	// notBefore is the earliest time at which the request may be sent or resent.
 	notBefore time.Time
 	sentTo    *registry.Member // the router that was asked to approve it; nil if unsent
-	queued    bool             // true if it is in Machine.unsentAsks
+	queued    bool             // true while it waits in the send queue, Machine.unsentAsks
 	// parked is true while the request waits for an older session of the same instance to answer a ping or end.
 	parked bool
 	// closed is true if the session has closed, so that the registration must not be made even if it is approved.
@@ -34,14 +34,16 @@ type pendingAsk struct {
 	refusal *registry.Error
 }
 
-// dependentRequest is a REGISTER that waits until the owner has answered an earlier request of the same session.
+// dependentRequest is a REGISTER that waits until an earlier registration request of the same session is approved or
+// refused.
 type dependentRequest struct {
 	done   func(wamp.ID, error)
 	resume func()
 }
 
-// Register asks the procedure's owner to admit a callee, and then adds the callee to this router's record list. done is
-// called with the registration ID when the other replicas have the new list, or with an error.
+// Register asks the router that owns the procedure to approve a callee, and then adds the registration to the replicated
+// registry. done is called with the registration ID when the other routers have acknowledged the registration, or with an
+// error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
 	if m.dropIfQuiescing(c, done) {
 		return
@@ -70,7 +72,8 @@ func (m *Machine) dropIfQuiescing(c registry.CalleeHandle, done func(wamp.ID, er
 	return true
 }
 
-// registerProcedure implements Register, without the extra rules for a service with the policy single.
+// registerProcedure requests approval for the registration k, or answers a repeated REGISTER of the same session. Unlike
+// Register, it does not check that a service with the policy single has only one instance.
 func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
 	id := m.Table.IDOf(k.Procedure())
 	if m.hasLeft(k) && m.registerAgain(k, invoke, flags, done) {
@@ -88,7 +91,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 		m.addDependent(a, done, func() { m.Register(k, invoke, flags, c, done) })
 		return
 	}
-	m.flushHeld() // the owner needs the session's record to decide
+	m.flushHeld() // the approving router must know the session first
 	m.lastAsk++
 	a := &pendingAsk{
 		number: m.lastAsk, key: k, slot: &m.Table.Slots[registry.SlotOf(id)], invoke: invoke, flags: flags, callee: c,
@@ -125,7 +128,8 @@ func (m *Machine) endAsk(a *pendingAsk) {
 	}
 }
 
-// queueAsk queues a registration request for the procedure's owner. It is sent at the end of a step, but not before after.
+// queueAsk queues a registration request for the router that owns its procedure. The parameter after is the earliest time at
+// which it may be sent.
 func (m *Machine) queueAsk(a *pendingAsk, after time.Time) {
 	a.sentTo, a.notBefore = nil, after
 	if after.Before(m.retryAt) {
@@ -148,8 +152,8 @@ func (m *Machine) Unregister(k registry.RecordKey, done func()) bool {
 	return true
 }
 
-// CloseSession removes a session with its registrations, subscriptions and testaments. It reports
-// whether there is more to remove in a further step.
+// CloseSession removes a session with its registrations, subscriptions and testaments. It reports whether it must be called
+// again to remove the rest.
 func (m *Machine) CloseSession(session wamp.ID) (more bool) {
 	return m.removeSessionRecords(session, true, false)
 }
@@ -207,7 +211,7 @@ func (m *Machine) sendDueAsks() {
 		m.queueAsks(func(a *pendingAsk) bool { return a.sentTo != a.slot.Owner.Load() })
 	}
 	if m.Now.Before(m.retryAt) {
-		return // thousands may be queued, so do not scan them in every step
+		return // thousands of requests may be queued, so scan only when one is due
 	}
 	unsent := m.unsentAsks
 	m.unsentAsks, m.retryAt = nil, m.Now.Add(OwnerTimeout)
@@ -223,7 +227,8 @@ func (m *Machine) sendDueAsks() {
 	}
 }
 
-// expireAsks fails the registration requests that have timed out, or all of them if this router is in the minority.
+// expireAsks fails the registration requests that have timed out, or all of them if this router is cut off from the majority
+// of routers.
 func (m *Machine) expireAsks() {
 	for _, a := range m.asks {
 		switch {
@@ -238,8 +243,8 @@ func (m *Machine) expireAsks() {
 	}
 }
 
-// extraWait returns how much longer than OwnerTimeout a registration request may wait. A procedure's owner gets more time
-// while it is linked, since it is then only busy.
+// extraWait returns how much longer than OwnerTimeout a registration request may wait for approval. The approving router
+// gets more time while it is connected, since it is then only busy.
 func (m *Machine) extraWait(a *pendingAsk) time.Duration {
 	if owner := a.slot.Owner.Load(); owner != nil && (owner == m.Self || m.ownerPeer(owner) != nil) {
 		return busyOwnerTimeout - OwnerTimeout
@@ -247,8 +252,8 @@ func (m *Machine) extraWait(a *pendingAsk) time.Duration {
 	return 0
 }
 
-// sendAsk sends a registration request to the procedure's owner, or parks it while another session of the same instance is
-// being pinged. It returns false if there is no owner to send it to.
+// sendAsk sends a registration request to the router that owns its procedure, or holds it back while another session of the
+// same instance is being pinged. It returns false if no owner is reachable.
 func (m *Machine) sendAsk(a *pendingAsk) bool {
 	if a.closed {
 		m.endAsk(a)
@@ -276,8 +281,8 @@ func (m *Machine) sendAsk(a *pendingAsk) bool {
 	return true
 }
 
-// ownerPeer returns the Peer of owner if owner is another member and its Greet has arrived on the current link. Otherwise it
-// returns nil.
+// ownerPeer returns the Peer for the router owner. It returns nil if owner is nil or this router, or if its first message
+// (Greet) has not arrived on the current link.
 func (m *Machine) ownerPeer(owner *registry.Member) *Peer {
 	if owner == nil || owner == m.Self {
 		return nil
@@ -351,9 +356,9 @@ func registrationAnswer(id wamp.ID, done func(wamp.ID, error)) func(error) {
 	}
 }
 
-// onGrant handles an owner's answer to a registration request. It accepts a grant only if the slot's epoch has not changed,
-// and otherwise asks again. A newer owner has read this member's list without the registration, and may have granted the
-// same stamp to another callee.
+// onGrant handles the approval or refusal of a registration request. If the procedure's ownership has changed since the
+// approval, it repeats the request: the new owner does not know of this registration, and may have assigned the same sort
+// key (stamp) to another callee.
 func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	a := m.asks[g.Ask]
 	if a == nil || a.sentTo != from {
@@ -380,7 +385,7 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 		return
 	}
 	_, listed := m.OwnRecord(a.key)
-	if listed && a.key.Procedure().IsService() { // a changed declaration has made the session a candidate meanwhile
+	if listed && a.key.Procedure().IsService() { // a changed WampService has added the session to its election meanwhile
 		m.declineGrant(from, a.key)
 		m.resumeDependents(a)
 		return
@@ -389,13 +394,13 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	if from == m.Self {
 		m.settleGrant(m.Self.ID, a.key)
 	}
-	if !a.key.Procedure().IsService() { // a service's record is confirmed along with its procedures
+	if !a.key.Procedure().IsService() { // clients get REGISTERED only for procedures, not for the service
 		m.ConfirmRegistration(a.key, registrationAnswer(m.Table.IDOf(a.key.Procedure()), a.done))
 	}
 	m.resumeDependents(a)
 }
 
-// declineGrant informs a procedure's owner that the registration k, which it granted, will not be made.
+// declineGrant informs the router that has approved the registration k that the registration will not be made.
 func (m *Machine) declineGrant(to *registry.Member, k registry.RecordKey) {
 	if to == m.Self {
 		m.settleGrant(m.Self.ID, k)

@@ -8,51 +8,55 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Each change of this router's record list costs a message to every member and an ack from each. So requests that arrive
-// together form a batch, whose records are sent as one change when the owners have answered all of its registration
-// requests.
+// Each update of this router's registry records costs a message to every other router and an ack from each. So client
+// requests that arrive together form a batch. Their records are sent as one update, once all registrations of the batch are
+// approved or refused.
 //
-// Only additions are held back, and only those that no client knows of and that no election reads. Every other change
-// is sent at the end of its step, behind the held records. So is the answer to a probe or to a slot claim. To the other
-// members, a held record looks like a request that arrived a little later.
+// Batching delays only new records, and only if no client knows of them and no election of an active callee reads them.
+// Every other change is sent as soon as the current input is handled, after the delayed records. So is the answer to a probe
+// or to a request for the ownership of hash slots. To the other routers, a delayed record looks like a request that arrived
+// a little later.
 
 const (
 	// batchTime is how long a batch of requests may delay sending its registry changes to other routers, and keep further
 	// requests waiting. The machine's next input after that time ends the wait, at the latest the next tick.
 	batchTime = 10 * time.Millisecond
-	// burstTime is how long after the start of a batch of requests more are expected. During that time, a new session is
-	// announced to other routers together with the next registry change.
+	// burstTime is how long further client requests are expected after a batch of them has begun. During that time, a new
+	// session is announced to other routers only together with the next registry change.
 	burstTime = 100 * time.Millisecond
 )
 
-// urgency says how soon a change of this router's record list must be sent to the other members. Machine.Tick sends all
-// changes.
+// urgency says how soon a change of this router's registry records must be sent to the other routers. No change waits beyond
+// the next Machine.Tick.
 type urgency uint8
 
 const (
-	// withNextChange delays a change until another change is sent. It is for a session's record, which no request waits for.
+	// withNextChange delays sending a registry change until another change is sent. It is used for a new session, since no
+	// client request waits for that announcement.
 	withNextChange urgency = iota
-	// afterGrants delays a change until the owners have answered all registration requests of the current batch.
+	// afterGrants delays sending a registry change until all REGISTERs that arrived in the current batch are approved or
+	// refused.
 	afterGrants
 	// atOnce sends a change to the other routers as soon as the machine has handled the current input.
 	atOnce
 )
 
-// batch is the latest group of requests that entered the machine together.
+// batch tracks the latest group of client requests that arrived together. Their registry changes are sent to the other
+// routers in one message.
 type batch struct {
 	began time.Time
 	// The batch's registration requests have the numbers from firstAsk to lastAsk. openAsks is how many of them are
 	// unanswered.
 	firstAsk, lastAsk uint64
 	openAsks          int
-	// version is the version of this router's record list that contains all records of the batch so far.
+	// version is the version number of this router's registry records after the batch's latest change.
 	version uint64
 }
 
 func (b *batch) has(a *pendingAsk) bool { return b.firstAsk <= a.number && a.number <= b.lastAsk }
 
-// Batch calls requests, and treats the requests that it passes to the machine as one batch, whose records are sent together.
-// EndStep must follow.
+// Batch calls the function requests, which passes client requests such as REGISTERs to m. The resulting registry changes are
+// sent to the other routers together. EndStep must follow.
 func (m *Machine) Batch(requests func()) {
 	m.flushHeld()
 	first := m.lastAsk + 1
@@ -65,15 +69,15 @@ func (m *Machine) Batch(requests func()) {
 	}
 }
 
-// BatchOpen reports whether the latest batch has requests without an answer, and is younger than batchTime.
+// BatchOpen reports whether the latest batch of client requests is younger than batchTime and not fully answered.
 func (m *Machine) BatchOpen() bool {
 	unconfirmed := len(m.confirmations) > 0 && m.confirmations[0].version <= m.batch.version
 	return (m.batch.openAsks > 0 || unconfirmed) && m.Now.Sub(m.batch.began) < batchTime
 }
 
-// InsertSession adds a session's record to this router's list, like InsertOwn. During a burst of requests, the record is
-// sent to the other members only with the next change, or before the next request to an owner. So it must not be used for a
-// session that other members count towards a limit.
+// InsertSession adds the local session e to the replicated registry. During a burst of requests, other routers learn of it
+// only with the next registry change, registration request or tick. So it must not be used for a session that they count
+// towards a limit.
 func (m *Machine) InsertSession(e registry.Record) {
 	u := atOnce
 	if m.Now.Sub(m.batch.began) < burstTime {
@@ -82,7 +86,7 @@ func (m *Machine) InsertSession(e registry.Record) {
 	m.insertOwn(e, nil, u)
 }
 
-// insertGranted adds e, the registration that the owner has granted for a, to this router's record list.
+// insertGranted adds the registration e to the replicated registry, after its request a was approved.
 func (m *Machine) insertGranted(a *pendingAsk, e registry.Record) {
 	if !m.batch.has(a) {
 		m.insertOwn(e, a.callee, atOnce)
@@ -91,7 +95,7 @@ func (m *Machine) insertGranted(a *pendingAsk, e registry.Record) {
 	u := afterGrants
 	name := a.key.Procedure()
 	if d := m.Table.Declaration(name); name.IsService() || d != nil && (d.Failover != nil || d.Service != "") {
-		u = atOnce // an election may wait for this callee
+		u = atOnce // the election of the active callee may wait for this registration
 	}
 	m.insertOwn(e, a.callee, u)
 	m.batch.version = m.Own.Version
@@ -102,7 +106,8 @@ func mayGetMetaEvents(k registry.RecordKey) bool {
 	return k.Kind == registry.SubscriptionRecord && (k.Match != registry.Exact || strings.HasPrefix(k.URI, "wamp."))
 }
 
-// flushDue sends the unsent changes of this router's record list, unless all of them can wait.
+// flushDue sends this router's unsent registry changes to the other routers, unless all of them may still wait to be
+// batched.
 func (m *Machine) flushDue() {
 	l := &m.Own
 	awaitsGrants := m.batch.openAsks > 0 && m.BatchOpen()
@@ -111,7 +116,8 @@ func (m *Machine) flushDue() {
 	}
 }
 
-// flushHeld sends the records that earlier steps have held back for batching, as a separate RecordsChange.
+// flushHeld sends the new registry records that were delayed for batching to the other routers. Changes caused by the
+// current input stay unsent.
 func (m *Machine) flushHeld() {
 	l := &m.Own
 	if l.held == 0 {

@@ -9,8 +9,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// endOwn removes a local session's record. An active callee's record stays until it has handed the procedure over. If away
-// is true, the record also stays for a callee that keeps its position in the order of succession while it reconnects.
+// endOwn removes the local registration, subscription or testament k from the registry. An active callee stays listed until
+// it has handed the procedure over. If away is true, a callee also stays listed if it keeps its position in the failover
+// order while it reconnects.
 func (m *Machine) endOwn(k registry.RecordKey, away bool) {
 	p, ok := m.Table.Find(k.Procedure())
 	if !ok || k.Kind != registry.RegistrationRecord {
@@ -24,7 +25,7 @@ func (m *Machine) endOwn(k registry.RecordKey, away bool) {
 	m.election.End(p, e, away)
 }
 
-// hasLeft reports whether the local registration k has ended, but its record is still listed.
+// hasLeft reports whether the local registration k has ended, but is still kept in the registry, as during a handover.
 func (m *Machine) hasLeft(k registry.RecordKey) bool {
 	p, ok := m.Table.Find(k.Procedure())
 	if !ok || !p.Callees().Guarded {
@@ -34,9 +35,10 @@ func (m *Machine) hasLeft(k registry.RecordKey) bool {
 	return e != nil && e.Left()
 }
 
-// registerAgain handles a REGISTER of a session whose ended registration is still listed, and reports whether it has
-// answered the request. A session has one record for a procedure. If an active callee's record were replaced, the next
-// callee would start while calls are still open. So the record is reused, and moves to the end of the order of succession.
+// registerAgain handles a REGISTER of a session whose ended registration of the same procedure is still in the registry, and
+// reports whether it has answered the request. A session has one entry for a procedure. If an active callee's entry were
+// replaced, its successor would start while calls are still open. So the entry is reused, and moves to the end of the
+// failover order.
 func (m *Machine) registerAgain(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, done func(wamp.ID, error)) bool {
 	p, _ := m.Table.Find(k.Procedure())
 	e := entryOf(p, m.Self, k.Session)
@@ -66,7 +68,8 @@ func (m *Machine) SendAway(session wamp.ID) (more bool) {
 	return m.removeSessionRecords(session, false, true)
 }
 
-// KeepsPlace reports whether a local session's instance keeps its position in any order of succession after SendAway.
+// KeepsPlace reports whether a local session's instance would keep its position in the failover order of any procedure while
+// it reconnects, after this router has closed the session.
 func (m *Machine) KeepsPlace(session wamp.ID) bool {
 	for _, e := range m.ownCallees(session) {
 		if e.Standing().Returns {
@@ -76,8 +79,8 @@ func (m *Machine) KeepsPlace(session wamp.ID) bool {
 	return false
 }
 
-// AwaitsReturns reports whether this replica still keeps records of callees that have left, and another replica that is not
-// draining needs them.
+// AwaitsReturns reports whether this router still keeps ended registrations that other routers need, such as those of
+// callees that are expected to reconnect. It returns false if all other routers are draining or gone.
 func (m *Machine) AwaitsReturns() bool {
 	if !slices.ContainsFunc(m.Peers, func(p *Peer) bool { return p.Live() && p.state != Draining }) {
 		return false
@@ -85,8 +88,8 @@ func (m *Machine) AwaitsReturns() bool {
 	return m.election.HasLeftRecords()
 }
 
-// occupied reports whether v contains a callee whose policy restricts a new registration by session. The record of a
-// reconnecting instance does not restrict that same instance.
+// occupied reports whether v contains a callee whose invocation policy restricts a new registration by session. An entry
+// that is kept for a reconnecting instance does not restrict that same instance.
 func (m *Machine) occupied(v *registry.CalleeList, session wamp.ID) bool {
 	if !v.Guarded {
 		return len(v.Entries) > 0

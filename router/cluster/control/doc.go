@@ -7,13 +7,14 @@
 //
 // # Registrations
 //
-// [Machine.Register] queues a registration request, called an ask, which is sent to the procedure's owner at the end of the
-// step (ask.go). The owner applies the rules once for the cluster: the declared policy, the policy of the other callees, and
-// single. It answers with a grant, which contains the stamp by which the callee is sorted (grant.go). The callee's replica
-// checks that the owner has not been replaced, adds the callee to its own list and sends the change to all members
-// (list.go). The registration is confirmed when every live member has acknowledged that version (confirm.go). The wait is
-// one second for a member that does not acknowledge, and five for a member that is busy with other changes. Requests that
-// arrive together share one change and one ack from each member (batch.go).
+// [Machine.Register] queues a registration request, called an ask. At the end of the step it is sent to the procedure's
+// owner, the one router that decides for that procedure (ask.go). The owner applies the rules once for the cluster: the
+// declared policy, the policy of the other callees, and single. Its approval, called a grant, contains the stamp by which
+// the callee is sorted (grant.go). The callee's replica checks that the owner has not been replaced, adds the callee to its
+// own list and sends the change to all members (list.go). The registration is confirmed when every live member has
+// acknowledged that version (confirm.go). The wait is one second for a member that does not acknowledge, and five for a
+// member that is busy with other changes. Requests that arrive together share one change and one ack from each member
+// (batch.go).
 //
 // Subscriptions, sessions and testaments are records of the same lists. After a gap in the versions, the whole list is
 // fetched (transfer.go). Members tell each other which links they have. When none has had a link to a member for 50 ms,
@@ -21,15 +22,18 @@
 //
 // # Owners
 //
-// Procedures are hashed to slots. A slot's owner grants their registrations and deals their turns, that is, it chooses the
-// callee of each round-robin call. The ready member with the highest rendezvous score for a slot becomes its owner by a slot
-// claim, which is unrelated to the claim of a term in package election. A slot claim has three steps (claim.go):
+// Procedures are divided into 1,024 hash slots, each of which one router owns. A slot's owner approves the registrations of
+// its procedures, and chooses the callee of each round-robin call. One such choice is a turn. The ready member with the
+// highest rendezvous score for a slot becomes its owner by a slot claim, which is unrelated to the claim of a term in
+// package election. Each ownership has a higher number, its epoch, than the previous one. A slot claim has three steps
+// (claim.go):
 //
-//  1. Seal. Former owners that are alive stop deciding, and send a fence behind their calls on every link. When it has
-//     come back, each turn that they dealt has been delivered or refused.
-//  2. Slot claim. Every live member promises to refuse decisions with a lower epoch. It answers with the last turn that it
-//     saw and the version of its list.
-//  3. Act. With all answers and all lists, the new owner continues after the last turn that any member saw.
+//  1. Seal. Former owners that are alive stop deciding, and send a marker, called a fence, behind their calls on every link.
+//     When it has been answered, each call that they routed has been delivered or refused.
+//  2. Slot claim. Every live member promises to refuse decisions with a lower epoch. It answers with the last round-robin
+//     positions that it saw and the version of its list.
+//  3. Act. With all answers and all lists, the new owner continues each rotation after the last position that any member
+//     saw.
 //
 // When an owner crashes, no other member knows of the last turns that went to the owner's own callees. The position of a
 // rotation is kept for a minute after the last callee has left. An owner that ran no step for half a second, because it was

@@ -10,9 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Lists and their changes have their own format on the control links, since 100,000 records must
-// reach a new replica within a fraction of a second. Numbers are unsigned varints. Strings follow
-// their length.
+// Registry records are sent between routers in a compact binary format instead of CBOR, since 100,000 records must reach a
+// new router within a fraction of a second. Numbers are unsigned varints. Strings follow their length.
 //
 //	change:  from, to, number of records, records, number of keys, keys
 //	list:    version, number of records, records

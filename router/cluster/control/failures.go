@@ -16,12 +16,13 @@ const (
 	maxFailing = 64
 )
 
-// failureCount counts how often in a row a preferred instance has ended soon after it became active.
+// failureCount counts how often in a row an instance named in failover.prefer has left or failed soon after it became
+// active.
 type failureCount struct {
-	// all counts the instance's consecutive early exits, planned or not. A higher count delays the failback to it further.
+	// all counts how often in a row the instance has left, become unreachable or been ejected soon after it became active. A
+	// higher count delays the failback to it further.
 	all int
-	// unplanned counts the instance's early exits since it last handed over before stopping, as it does in a rolling
-	// release.
+	// unplanned counts the instance's failures since its last orderly handover, such as in a rolling release.
 	unplanned int
 }
 
@@ -50,9 +51,9 @@ func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause
 	o.failures[o.lastPreferred] = count
 }
 
-// noteVacancy counts a failure as soon as the last active callee has named its successor, instead of when the successor
-// becomes active. The successor may wait minutes for the lease. That time must not count towards stableAfter, and the
-// restarted instance's failback delay begins during it.
+// noteVacancy counts a failure of the last active callee as soon as it has handed over, instead of when its successor
+// becomes active. The successor may wait minutes for the lease. That wait must not count as time in which the failed
+// instance ran stably, and the restarted instance's failback delay begins during it.
 func (o *activeHistory) noteVacancy(v *registry.CalleeList, now time.Time) {
 	old := v.LastReleased()
 	if old != nil && old.Stamp == o.last.Stamp {

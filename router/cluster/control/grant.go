@@ -9,15 +9,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// queuedAsk is a received registration request that waits until this member has become the owner of the procedure's slot, or
-// has confirmed that it still is.
+// queuedAsk is a registration request that this router is asked to approve. It waits until the router has become the owner
+// of the procedure, or has confirmed that it still is.
 type queuedAsk struct {
 	from *Peer // nil for this member itself
 	ask  *ask
 }
 
-// pendingGrant is a registration that this member has granted as the owner, but that is not yet in the record list of the
-// callee's router.
+// pendingGrant is a registration that this router has approved, but that the callee's router has not announced yet.
 type pendingGrant struct {
 	to member.ID
 	// linkCount identifies the connection on which the approval was sent, by Peer.linkCount at that time.
@@ -40,12 +39,13 @@ func alreadyExists(uri string) *registry.Error {
 		"%q is registered already and its invoke is \"single\", which allows one callee; a shared registration needs invoke roundrobin, random, first or last from every callee", uri)}
 }
 
-// onAsk grants or refuses a registration request, if this member owns the procedure's slot. from is nil for this member's
-// own requests.
+// onAsk approves or refuses a registration request, if this router owns the procedure. from is the callee's router, or nil
+// for this router.
 func (m *Machine) onAsk(from *Peer, a *ask) { m.decideAsk(from, a, 0) }
 
-// decideAsk implements onAsk. probe is the number of a probe that was sent after the request arrived, or 0. The record list
-// of each member that has answered it is at least as new as the request, so a departed callee there causes no refusal.
+// decideAsk approves or refuses the registration request a, if this router owns the procedure. Before a refusal, it probes
+// the other routers for their latest changes and runs again, since the conflicting callee may have left. probe is the number
+// of that probe message, or 0 if none was sent.
 func (m *Machine) decideAsk(from *Peer, a *ask, probe uint64) {
 	id := m.Table.IDOf(a.Key.Procedure())
 	slot := &m.Table.Slots[registry.SlotOf(id)]
@@ -81,8 +81,8 @@ func (m *Machine) answerAsk(from *Peer, g *grant) {
 	m.Send(from, g)
 }
 
-// decideGrant applies the rules of shared registrations. Only the owner does this, so they hold for
-// the whole cluster.
+// decideGrant checks the request a against the rules of shared registrations, and returns the approval or refusal. Only the
+// router that owns the procedure does this, so the rules hold for the whole cluster.
 func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	to := m.Self
 	if from != nil {
@@ -121,10 +121,12 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 			key.URI, declared.Invoke, invoke, declared.Invoke)}
 	}
 	if key.IsService() && (invoke == registry.RoundRobin || invoke == registry.Random) {
-		invoke = registry.First // a pool's service records stay standbys, even without the declaration
+		// The registry's entries for the service itself remain standbys of each other, although the instances share the
+		// calls. Storing the policy first keeps that true even without the WampService.
+		invoke = registry.First
 	}
 	stamp := uint64(m.Now.UnixMicro())
-	if stamp <= m.maxStamp { // the two sides of a split must not continue with the same stamps
+	if stamp <= m.maxStamp { // jitter keeps the two sides of a partition from picking equal sort keys
 		stamp = m.maxStamp + 1 + uint64(m.random(256))
 	}
 	switch {
@@ -144,7 +146,8 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	return granted(stamp, invoke, pending.publicID)
 }
 
-// policyInUse returns the policy of the callees or pending grants that a session would join, and reports whether there are any.
+// policyInUse returns the invocation policy of the callees in v, or else of the approved but unannounced registrations in
+// given. It returns false if none of them restricts a registration by session.
 func (m *Machine) policyInUse(v *registry.CalleeList, given []pendingGrant, session wamp.ID) (registry.Policy, bool) {
 	switch {
 	case m.occupied(v, session):
@@ -171,15 +174,15 @@ func (m *Machine) onDecline(p *Peer, g *decline) {
 	m.settleGrant(p.ID, g.Key)
 }
 
-// dropAsksFrom removes the queued registration requests and pending grants of a member that is gone.
+// dropAsksFrom removes the queued registration requests of the lost router p, and the approvals that it has not used.
 func (m *Machine) dropAsksFrom(p *Peer) {
 	m.queuedAsks = slices.DeleteFunc(m.queuedAsks, func(q queuedAsk) bool { return q.from == p })
 	m.dropGrants(func(_ wamp.ID, g *pendingGrant) bool { return g.to == p.ID })
 }
 
-// dropGrants removes the pending grants for which the function which returns true. Callers use it when a grant's record has
-// either arrived or no longer can: the member is gone, its list was copied again after a broken link, or every member has
-// promised to refuse the epoch.
+// dropGrants stops tracking the approved registrations that the function which selects. It is used when their announcements
+// have either arrived or no longer can: the callee's router is gone, its registrations were copied again after a broken
+// link, or the procedure's ownership has changed.
 func (m *Machine) dropGrants(which func(wamp.ID, *pendingGrant) bool) {
 	for key, given := range m.pendingGrants {
 		rest := slices.DeleteFunc(given, func(g pendingGrant) bool { return which(key.Hash(), &g) })
@@ -191,15 +194,17 @@ func (m *Machine) dropGrants(which func(wamp.ID, *pendingGrant) bool) {
 	}
 }
 
-// answerQueued retries all registration requests that waited for this member to own their slots.
+// answerQueued retries all registration requests that waited for this router to become the owner of their procedures.
 func (m *Machine) answerQueued() { m.replayQueued(func(registry.SlotID) bool { return true }) }
 
-// refuseQueued answers the queued registration requests for slots that another member owns now, so that they are sent there.
+// refuseQueued rejects the queued registration requests for procedures that another router owns now, so that their senders
+// ask that router.
 func (m *Machine) refuseQueued() {
 	m.replayQueued(func(s registry.SlotID) bool { return m.Table.Slots[s].Owner.Load() != m.Self })
 }
 
-// replayQueued retries the queued registration requests whose slots satisfy selected, and keeps the others.
+// replayQueued retries each queued registration request if selected returns true for its procedure's hash slot, and keeps
+// the others queued.
 func (m *Machine) replayQueued(selected func(registry.SlotID) bool) {
 	queued := m.queuedAsks
 	m.queuedAsks = nil

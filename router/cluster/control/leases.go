@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// LeaseRequest is the request of a session here for the lease of a procedure, or of the procedure's service.
+// LeaseRequest is a local session's request for the lease of a procedure or its service. The lease allows one instance at a
+// time to run background work.
 type LeaseRequest struct {
 	Procedure registry.ProcedureKey
 	Session   wamp.ID
@@ -32,8 +33,8 @@ type Leased struct {
 	Exclusive bool
 }
 
-// Lease takes or renews a lease if the session is the active callee. done is called once. Two answers in a row that
-// both report the lease as held are about the same term, unless the callee has released the lease between them.
+// Lease acquires or renews the lease for background work, if the session is the active callee. done is called once. Two
+// consecutive answers with Held set have the same Term, unless the callee has released the lease between them.
 func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
 	m.noteInput(r.Session)
 	request := election.LeaseRequest{Procedure: r.Procedure, Session: r.Session, Wait: r.Wait, Age: r.Age}
@@ -41,8 +42,8 @@ func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
 	m.EndStep()
 }
 
-// ReleaseLease ends the lease that a session here has for a procedure or its service, if it has one. Requests for that
-// lease that are still open are answered, so that none of them takes it again.
+// ReleaseLease ends a local session's lease for a procedure or its service, if it holds one. It also answers the session's
+// pending requests for that lease, so that none of them acquires the lease again.
 func (m *Machine) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID) {
 	m.noteInput(session)
 	m.election.Release(procedure, session)
@@ -57,8 +58,9 @@ func (m *Machine) RecallLeases(session wamp.ID) (lasts bool) {
 	return listed && m.Own.sessions[session] != nil && m.election.Retire(session)
 }
 
-// HandOver starts a handover wherever session, a local session that is about to end, is active and has a successor. done is
-// called once. accepted is false if an earlier HandOver of the session is still in progress.
+// HandOver starts a handover of each procedure or service for which a local session that is about to end is the active
+// callee and has a successor. done is called once. accepted is false if an earlier HandOver of the session is still in
+// progress.
 func (m *Machine) HandOver(session wamp.ID, done func(accepted bool)) {
 	defer m.EndStep()
 	_, listed := m.Table.Sessions.Get(session)

@@ -18,19 +18,19 @@ import (
 // tombstones: a removal is a change like any other, and the whole list disappears with its member.
 type ownList struct {
 	Version uint64
-	// records contains everything except registrations, which are in the table (see
-	// registrationOf).
+	// records holds the local sessions, subscriptions and testaments. Registrations are stored only in the routing table, to
+	// save memory.
 	records     map[registry.RecordKey]registry.Record
 	recordsPeak shrink.Peak
 	sessions    map[wamp.ID]*sessionKeys
 	table       *registry.Table // maps the registrations' procedures to IDs
 
-	// Flushed is the version that was sent last. add and remove are the changes since then.
+	// Flushed is the latest version that was sent to the other routers. add and remove are the unsent changes since then.
 	Flushed uint64
 	add     []registry.Record
 	remove  []registry.RecordKey
-	// urgency is the highest urgency of the unsent changes. held is the number of records at the start of add that earlier
-	// steps have held back (batch.go).
+	// urgency says how soon the unsent changes must be sent to the other routers. held is the number of leading entries of
+	// add that are left over from earlier inputs, because they wait to be sent in one batch.
 	urgency urgency
 	held    int
 }
@@ -45,7 +45,8 @@ func newOwnList(t *registry.Table) ownList {
 	return ownList{table: t, records: map[registry.RecordKey]registry.Record{}, sessions: map[wamp.ID]*sessionKeys{}}
 }
 
-// insert adds or replaces a record. The change is sent to the other members at the end of the step.
+// insert adds or replaces a registry record. The change is sent to the other routers as soon as the current input is
+// handled.
 func (l *ownList) insert(e registry.Record) { l.insertWith(e, atOnce) }
 
 func (l *ownList) insertWith(e registry.Record, u urgency) {
@@ -109,7 +110,8 @@ func (m *Machine) registrationOf(who *registry.Member, k registry.RecordKey) (re
 	return p.Record(e), true
 }
 
-// OwnRecord returns the record with key k in this router's list, and reports whether it exists.
+// OwnRecord returns the local session, registration, subscription or testament with the key k, and reports whether it
+// exists.
 func (m *Machine) OwnRecord(k registry.RecordKey) (registry.Record, bool) {
 	if k.Kind == registry.RegistrationRecord {
 		return m.registrationOf(m.Self, k)
@@ -157,14 +159,15 @@ func (m *Machine) ownKeys(session wamp.ID, all bool) (keys []registry.RecordKey,
 	return keys, false
 }
 
-// FlushOwn sends the unsent changes of this router's record list to every member whose Greet has arrived.
+// FlushOwn sends this router's unsent registry changes to every connected router whose first message (Greet) has arrived.
 func (m *Machine) FlushOwn() {
 	l := &m.Own
 	if l.Flushed == l.Version {
 		return
 	}
 	if len(l.remove) > 0 {
-		// Send held-back records first, so that other members emit their meta events even if they are removed again.
+		// First send the additions that were delayed for batching, so that other routers emit their meta events even if this
+		// change removes them again.
 		m.flushHeld()
 	}
 	d := &RecordsChange{From: l.Flushed, To: l.Version, Remove: l.remove}
@@ -198,8 +201,8 @@ func (m *Machine) sendChange(d *RecordsChange) {
 	}
 }
 
-// InsertOwn adds a record to this router's list. It is visible here at once, and at other routers after the next flush. It
-// always returns true.
+// InsertOwn adds a local session, registration, subscription or testament to the replicated registry. It is visible here at
+// once, and at other routers after the next flush. InsertOwn always returns true.
 func (m *Machine) InsertOwn(e registry.Record, c registry.CalleeHandle) bool {
 	u := atOnce
 	if e.Key.Kind == registry.SubscriptionRecord {
@@ -218,7 +221,7 @@ func (m *Machine) insertOwn(e registry.Record, c registry.CalleeHandle, u urgenc
 	m.Own.insertWith(e, u)
 }
 
-// RemoveOwn removes the record with key k from this router's list, if it exists.
+// RemoveOwn removes the local session, registration, subscription or testament k from the replicated registry, if it exists.
 func (m *Machine) RemoveOwn(k registry.RecordKey) {
 	if e, ok := m.OwnRecord(k); ok {
 		m.Own.drop(k)
@@ -226,9 +229,9 @@ func (m *Machine) RemoveOwn(k registry.RecordKey) {
 	}
 }
 
-// onRecordsChange applies a change to the local copy of p's record list, if the change starts at the copy's version. After a
-// gap, it requests the whole list instead. It applies at most limit records, and returns their number plus 1. The copy gets
-// the new version with the last record.
+// onRecordsChange applies the update d to the local copy of the router p's registry records. If an earlier update is
+// missing, it requests all records instead. It applies at most limit records and leaves the rest in d; the copy gets the new
+// version with the last record. It returns the work done: the number of applied records plus 1.
 func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, limit int) int {
 	if d.From != p.Version {
 		if d.To > p.Version {
@@ -258,7 +261,7 @@ func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, limit int) int {
 // applied reports whether every part of a received change has been applied.
 func (d *RecordsChange) applied() bool { return len(d.Add)+len(d.Remove) == 0 }
 
-// setVersion records that the local copy of p's record list has reached version, and schedules an ack.
+// setVersion records that the local copy of the router p's registry records has reached version, and schedules an ack.
 func (m *Machine) setVersion(p *Peer, version uint64) {
 	if !p.Synced {
 		p.Synced = true
@@ -269,7 +272,7 @@ func (m *Machine) setVersion(p *Peer, version uint64) {
 	m.ackDue = append(m.ackDue, p)
 }
 
-// sendAcks acknowledges the changes of this step to the members whose lists have changed.
+// sendAcks sends an ack to each router whose registry changes have just been applied here.
 func (m *Machine) sendAcks() {
 	for _, p := range m.ackDue {
 		if p.ackDue {
@@ -280,9 +283,9 @@ func (m *Machine) sendAcks() {
 	m.ackDue = m.ackDue[:0]
 }
 
-// CheckVersion compares the gossiped version of a member's record list with the local copy. If the copy is older although
-// the link is up, a change was lost or is still in transit. To find out which, it sends a probe, whose answer arrives behind
-// any change in transit.
+// CheckVersion compares the gossiped version of another router's registry records with the local copy. If the copy is older
+// although the link is up, a change was lost or is still in transit. To find out which, it sends a probe, whose answer
+// arrives behind any change in transit.
 func (m *Machine) CheckVersion(id member.ID, version uint64) {
 	if p := m.Peer(id); p != nil && p.Linked && p.Synced && p.Version < version && p.versionProbe == 0 {
 		m.lastProbe++
@@ -292,8 +295,8 @@ func (m *Machine) CheckVersion(id member.ID, version uint64) {
 	m.EndStep()
 }
 
-// onVersionProbed handles the answer to the probe of CheckVersion. It requests p's whole record list if the local copy is
-// still too old.
+// onVersionProbed handles the answer to a probe that was sent because the local copy of p's registry records lagged behind
+// gossip. If the copy is still too old, an update was lost, and it requests all records again.
 func (m *Machine) onVersionProbed(p *Peer, probe uint64) {
 	if probe != p.versionProbe {
 		return
@@ -331,13 +334,13 @@ func (m *Machine) addCopy(p *Peer, e registry.Record) {
 		p.records[e.Key] = e
 	}
 	if mayGetMetaEvents(e.Key) {
-		// Send held-back session records before the ack. Otherwise the new subscriber could get a session's on_join after
-		// that session's calls.
+		// Announce the sessions that were delayed for batching before acknowledging this subscription. Otherwise the new
+		// subscriber could get a session's on_join after that session's calls.
 		m.flushHeld()
 	}
 }
 
-// copiedRecord returns the record with this key in the copy of a member's list.
+// copiedRecord returns the local copy of the router p's registry record k, and reports whether it exists.
 func (m *Machine) copiedRecord(p *Peer, k registry.RecordKey) (registry.Record, bool) {
 	if k.Kind == registry.RegistrationRecord {
 		return m.registrationOf(p.Member, k)

@@ -10,7 +10,7 @@ const (
 	topicSize     = 290
 	patternSize   = 120 // in addition to procedureSize or topicSize
 	recordSize    = 250 // a subscription or testament in a list
-	ownRecordSize = 100 // extra for a local session's record, for ownList.sessions
+	ownRecordSize = 100 // extra bytes for indexing a local record by its session
 	rotationSize  = 200
 )
 

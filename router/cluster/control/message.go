@@ -51,7 +51,8 @@ const (
 	kindLeaseAck
 )
 
-// Greet is the first control message on a new link. Have is the version of the sender's copy of the receiver's record list.
+// Greet is the first control message on a new link between two routers. Have is the version of the receiver's registry
+// records that the sender already holds.
 type Greet struct {
 	_     struct{} `cbor:",toarray"`
 	Have  uint64
@@ -74,7 +75,8 @@ type linkChange struct {
 	Lost   bool
 }
 
-// RecordsChange updates the sender's record list from version From to version To.
+// RecordsChange is an incremental update of the sender's sessions, registrations, subscriptions and testaments, from version
+// From to version To.
 type RecordsChange struct {
 	From    uint64
 	To      uint64
@@ -91,26 +93,28 @@ type WholeList struct {
 	comparison *comparison
 }
 
-// pull requests the receiver's complete record list, as a WholeList.
+// pull requests all sessions, registrations, subscriptions and testaments of the receiving router. The answer is a
+// WholeList.
 type pull struct {
 	_ struct{} `cbor:",toarray"`
 }
 
-// ack acknowledges a version of the receiver's record list. The sender uses that version for routing from now on.
+// ack acknowledges the receiving router's registry changes up to Version. The sender uses them for routing from now on.
 type ack struct {
 	_       struct{} `cbor:",toarray"`
 	Version uint64
 }
 
-// seal asks the owner of Slots to stop routing round-robin calls and granting registrations for them, because the sender
-// claims them.
+// seal asks a router to give up the ownership of the hash slots in Slots, which the sender is acquiring. The receiver stops
+// routing round-robin calls and approving registrations for their procedures.
 type seal struct {
 	_     struct{} `cbor:",toarray"`
 	Claim uint64
 	Slots registry.SlotSet
 }
 
-// sealed answers a request to give up slots, once all round-robin calls that the former owner routed for them have arrived.
+// sealed confirms that the sender has given up the requested hash slots of procedures, and that all round-robin calls that
+// it routed for them have arrived. Turns holds its last round-robin positions.
 type sealed struct {
 	_     struct{} `cbor:",toarray"`
 	Claim uint64
@@ -126,7 +130,8 @@ type turnRecord struct {
 	Stamp     uint64
 }
 
-// claim asks a member to accept the sender as the owner of Slots in Epoch, and to refuse decisions with lower epochs.
+// claim asks a router to accept the sender as the new owner of the procedures in the hash slots Slots. Epoch is the
+// generation number of that ownership; the receiver must refuse the decisions of earlier generations.
 type claim struct {
 	_     struct{} `cbor:",toarray"`
 	Claim uint64
@@ -134,9 +139,10 @@ type claim struct {
 	Slots registry.SlotSet
 }
 
-// promise answers a slot claim. Refused lists the slots that the sender cannot promise, usually because it has promised them
-// in this or a higher epoch. Version is the version of the sender's record list, which includes all registrations granted in
-// lower epochs. Turns holds the last round-robin positions that the sender has seen.
+// promise accepts the receiver as the new owner of the hash slots that it has requested, except for those in Refused. A slot
+// is usually refused because the sender has accepted an equally new or newer owner. Version is the version of the sender's
+// registry records, which include all registrations that earlier owners approved. Turns holds the last round-robin positions
+// that the sender has seen.
 type promise struct {
 	_       struct{} `cbor:",toarray"`
 	Claim   uint64
@@ -152,13 +158,13 @@ type ownership struct {
 	Epoch uint64
 }
 
-// Owned announces the slots that the sender owns.
+// Owned announces the hash slots for whose procedures the sender approves registrations and routes round-robin calls.
 type Owned struct {
 	_     struct{} `cbor:",toarray"`
 	Slots []ownership
 }
 
-// ask is a registration request to a procedure's owner. The owner answers with a grant.
+// ask is a message that asks the router that owns a procedure to approve a registration.
 type ask struct {
 	_      struct{} `cbor:",toarray"`
 	Ask    uint64
@@ -166,8 +172,9 @@ type ask struct {
 	Invoke registry.Policy
 }
 
-// grant answers a registration request, either with the callee's stamp and the effective policy, or with an error. If
-// NotOwner is true, the receiver must ask again later, or ask another member.
+// grant answers a registration request, either with the callee's sort key (Stamp) and the effective invocation policy, or
+// with an error. NotOwner is true if the sender cannot decide for the procedure now. The receiver must then ask again later,
+// or ask another router.
 type grant struct {
 	_        struct{} `cbor:",toarray"`
 	Ask      uint64
@@ -181,13 +188,13 @@ type grant struct {
 	Text string
 }
 
-// decline informs a procedure's owner that a registration that it granted will not be made.
+// decline informs the router that has approved a registration that the registration will not be made.
 type decline struct {
 	_   struct{} `cbor:",toarray"`
 	Key registry.RecordKey
 }
 
-// SessionMessage is a message to the router about a session that is connected to the receiver.
+// SessionMessage carries opaque content about a session to the router to which that session is connected.
 type SessionMessage struct {
 	_       struct{} `cbor:",toarray"`
 	Realm   string
@@ -202,7 +209,8 @@ type KeptEventsRequest struct {
 	Realm string
 }
 
-// probe requests an answer that is sent behind all earlier messages of the receiver.
+// probe asks a router for an answer. Since messages stay in order, the answer shows that all of that router's earlier
+// messages have arrived.
 type probe struct {
 	_     struct{} `cbor:",toarray"`
 	Probe uint64
@@ -214,14 +222,15 @@ type probed struct {
 	Probe uint64
 }
 
-// revoke orders the receiver to remove a registration with policy single that conflicts with an older callee.
+// revoke orders the receiver to remove a registration that conflicts with another callee under the policy single.
 type revoke struct {
 	_     struct{} `cbor:",toarray"`
 	Key   registry.RecordKey
 	Stamp uint64
 }
 
-// deposed informs the receiver that the sender has accepted another member as the owner of Slots.
+// deposed informs the receiver that the sender has accepted another router as the owner of the procedures in the hash slots
+// Slots.
 type deposed struct {
 	_     struct{} `cbor:",toarray"`
 	Slots []ownership
@@ -373,7 +382,7 @@ var decoding = func() cbor.DecMode {
 	return mode
 }()
 
-// checkSlots returns an error if a message contains a slot that does not exist.
+// checkSlots returns an error if a message contains a hash slot number that is out of range.
 func checkSlots(m Message) error {
 	var list []ownership
 	switch m := m.(type) {

@@ -47,15 +47,15 @@ type MetaEvent struct {
 	Testament []byte
 	// Active is set for RegistrationActive.
 	Active *Activation
-	// Elected is true if a RegistrationActive event results from the election of a service, or of a procedure outside of any
-	// service. For a service, URI holds the URI of the service's key.
+	// Elected is true if a RegistrationActive event reports the result of a failover election, for a whole service or for a
+	// procedure outside of any service. For a service, URI is the internal name under which the registry stores the service.
 	Elected bool
 	// Announcement is not nil if calls to a new active callee are held until the event has been published.
 	Announcement *Announcement
 }
 
-// emit adds a meta event to the step's output, if the event has a receiver. A joining member emits nothing, because it only
-// learns the existing state.
+// emit queues a meta event for publication, if it has a receiver. A router that is still joining emits nothing, because it
+// only learns the existing state.
 func (m *Machine) emit(e MetaEvent) {
 	if m.State != Joining && (m.WantsEvent == nil || m.WantsEvent(e.Realm, e.Kind)) {
 		m.Out.MetaEvents = append(m.Out.MetaEvents, e)

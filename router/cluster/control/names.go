@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// ProtocolNames is the first link protocol in which messages and frames have the name of a procedure, and
-// records have public ids.
+// ProtocolNames is the first version of the protocol between routers that identifies procedures by name, and that replicates
+// the IDs that clients see.
 //
 // Deprecated: Every supported protocol version has names.
 const ProtocolNames = 6
@@ -38,8 +38,8 @@ func (r procedureRef) MarshalCBOR() ([]byte, error) {
 func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 	const majorTypeUnsigned = 0
 	if len(b) > 0 && b[0]>>5 == majorTypeUnsigned {
-		// Ignore a bare hash. It comes from a rotation that the sender saved for a router of release 0.3.0, and names no
-		// procedure.
+		// Ignore a hash without a name. It belongs to a round-robin position that the sender saved for a router of release
+		// 0.3.0, and identifies no procedure.
 		return nil
 	}
 	var name encodedName
@@ -50,8 +50,8 @@ func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 	return nil
 }
 
-// choosePublicID returns the registration ID that clients see for a new callee: the ID of the procedure's other callees or
-// pending grants, or else a random ID.
+// choosePublicID returns the registration ID that clients see for a new callee: the ID of the procedure's other callees in
+// v, or of the approved registrations in given, or else a random ID.
 func (m *Machine) choosePublicID(v *registry.CalleeList, given []pendingGrant) wamp.ID {
 	if oldest := v.Find(func(e *registry.Entry) bool { return !e.Left() }); oldest != nil {
 		return oldest.PublicID

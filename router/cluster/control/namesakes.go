@@ -27,7 +27,7 @@ const (
 	minNamesakeWait = 2 * time.Second
 	// maxNamesakes is how many older sessions of an instance one REGISTER pings.
 	maxNamesakes = 4
-	// suspicionInterval is how often the consequences of a session's unanswered ping are evaluated again.
+	// suspicionInterval is how often a router reconsiders whether to avoid or close a session that has not answered a ping.
 	suspicionInterval = 500 * time.Millisecond
 )
 
@@ -120,8 +120,8 @@ func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bo
 	return beingRemoved || m.Now.Sub(p.unansweredSince) < namesakeWait || m.Now.Sub(askedAt) < minNamesakeWait
 }
 
-// updateSuspicion tells package liveness how to treat a local session that has not answered its ping, at most once per
-// suspicionInterval.
+// updateSuspicion decides whether calls avoid a local session that has not answered its ping, and whether the session may be
+// closed. It does so at most once per suspicionInterval.
 func (m *Machine) updateSuspicion(session wamp.ID, p *ping) {
 	callee, ok := p.callee.(contract.Suspectable)
 	if ok && m.Now.Sub(p.evaluatedAt) >= suspicionInterval {
@@ -142,8 +142,8 @@ func (p *ping) clearSuspicion() {
 func (m *Machine) suspicionOf(session wamp.ID, refusesNamesake bool) liveness.Doubt {
 	namesakes := m.namesakesOf(session)
 	leased, holdsCalls := m.election.LeasesOf(session)
-	// While a lease ties calls to this session, they could go to no other callee, and a callee that is merely busy would
-	// lose its job.
+	// Do not avoid a session whose lease keeps calls from going to any other callee. That would help no call, and a callee
+	// that is merely busy would have to stop its background work.
 	if len(namesakes) == 0 || holdsCalls {
 		return liveness.Pinged
 	}

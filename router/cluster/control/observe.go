@@ -31,13 +31,14 @@ type ActiveChange struct {
 type activeHistory struct {
 	current Activation
 	// last is the most recent active callee. Unlike current, it is not cleared during a handover. lastPosition is its
-	// position in the order of succession, and lastLeft is why its record was removed.
+	// position in the failover order, and lastLeft is why its registration was removed.
 	last         Activation
 	lastPosition uint64
 	lastLeft     standing.Cause
-	// lastCutOff is true if the callee in last was lost while this replica was cut off. It may still be active elsewhere.
+	// lastCutOff is true if the most recent active callee was lost while this router was cut off from the others. The callee
+	// may still be active elsewhere.
 	lastCutOff     bool
-	latestPosition uint64 // the latest position in the order of succession so far
+	latestPosition uint64 // the highest position in the failover order seen so far
 	changes        []ActiveChange
 	counts         map[string]uint64 // maps each cause to its number of changes
 	// lastPreferred identifies the most recently active instance if failover.prefer names it, and is otherwise 0. lastSince
@@ -80,7 +81,7 @@ func (o *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) st
 	case cause != "":
 		return cause
 	case next == nil:
-		return standing.RouterLost // the last active callee has lost its term
+		return standing.RouterLost // the callee is still registered, but no longer elected
 	case next.Place() > o.latestPosition:
 		return standing.Registered
 	}
@@ -152,7 +153,7 @@ func activeEvent(w *watch, now Activation) MetaEvent {
 }
 
 // announce emits the meta event for the new active callee e, which may be nil. An elected local callee gets no calls until
-// the event has been published, so that it learns its term before its first INVOCATION.
+// the event has been published, so that it learns its election term before its first INVOCATION.
 func (m *Machine) announce(w *watch, e *registry.Entry, now Activation) {
 	event := activeEvent(w, now)
 	// A procedure of a service can lose its last callee while the service keeps its active instance.
@@ -188,8 +189,8 @@ func (m *Machine) noteAnnounced(key registry.ProcedureKey, active Activation) {
 	}
 }
 
-// awaitsAnnouncement reports whether the local callee e has a term whose meta event has not been published yet. announced is
-// the last published term.
+// awaitsAnnouncement reports whether the local callee e was elected as the active callee, but the meta event about that is
+// not published yet. announced is the election term of the last published event.
 func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
 	term := e.Standing().Term
 	return m.Resume != nil && m.State != Joining && term > announced
@@ -234,8 +235,8 @@ func (m *Machine) Activation(p *registry.Procedure) Activation {
 	return o.current
 }
 
-// Describe returns p.Info(), but names the last announced active callee as active, for as long as that callee is in the
-// list.
+// Describe returns a description of p and its callees. During a handover, it still names the previous active callee as
+// active, for as long as that callee is listed.
 func (m *Machine) Describe(p *registry.Procedure) registry.ProcedureInfo {
 	info, w := p.Info(), m.failover.watches[p.ID]
 	if _, follows := p.Callees().Follows(); w != nil && !follows && !p.Callees().Open() && slices.ContainsFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Stamp == w.last.Stamp }) {

@@ -6,23 +6,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// orphanInterval is the time between two searches for slots whose owner is gone. A normal slot claim replaces a lost owner
-// much sooner.
+// orphanInterval is the time between two searches for hash slots of procedures whose owning router is gone. The search is a
+// fallback: normally a lost owner is replaced much sooner.
 const orphanInterval = time.Second
 
-// orphans tracks the slots whose owner, in this member's view, is gone.
+// orphans tracks the hash slots of procedures whose owning router, in this router's view, is gone.
 //
-// Normally another member claims such a slot. It does not if it still acts as the owner, because the lost member's claim
-// never reached it. This member then sends that owner nothing and refuses the calls that it routes. So the owner must be
-// made to claim the slots again, with a higher epoch.
+// Normally another router acquires such a slot. It does not if it still considers itself the owner, because it never learned
+// that the lost router had replaced it. This router then sends that outdated owner nothing and refuses the calls that it
+// routes. So the outdated owner must be made to acquire the slot again.
 type orphans struct {
-	// slots holds the slots whose owner was gone at the last search.
+	// slots holds the hash slots whose owning router was gone at the last search.
 	slots      registry.SlotSet
 	nextSearch time.Time
 }
 
-// reportOrphans broadcasts a deposed message for the slots whose owner was gone in two consecutive searches, so that any
-// earlier owner claims them again.
+// reportOrphans informs all routers of the hash slots whose owner was gone in two consecutive searches. A router that missed
+// being replaced by that owner then acquires the slots again.
 func (m *Machine) reportOrphans() {
 	if m.Now.Before(m.orphans.nextSearch) {
 		return
@@ -45,7 +45,7 @@ func (m *Machine) reportOrphans() {
 	}
 }
 
-// isOrphan reports whether the owner that this member has accepted for slot is gone.
+// isOrphan reports whether the router that is recorded here as the owner of a hash slot is gone.
 func (m *Machine) isOrphan(slot *registry.Slot) bool {
 	owner := slot.Owner.Load()
 	if owner == nil || owner == m.Self {

@@ -50,7 +50,7 @@ type pingState struct {
 	pings     map[wamp.ID]*ping        // the local sessions with an unanswered ping
 	// sessionsByInstance maps each instance in the cluster to its sessions, oldest first.
 	sessionsByInstance map[registry.Instance][]wamp.ID
-	// beingRemoved is the set of local sessions whose records are only partly removed, because that takes several steps.
+	// beingRemoved is the set of local sessions whose many registry records are being removed in batches.
 	beingRemoved map[wamp.ID]bool
 }
 
@@ -71,7 +71,7 @@ type pingHistory struct {
 	// blocksRegister is true if, at the latest ping request, the session blocked a REGISTER by another session of its
 	// instance.
 	blocksRegister bool
-	// waiting is the set of elections to wake when the session answers.
+	// waiting is the set of procedures and services whose failover election runs again when the session answers.
 	waiting map[election.Key]struct{}
 }
 
@@ -97,8 +97,8 @@ func (m *Machine) pingHistoryOf(session wamp.ID) *pingHistory {
 	return found
 }
 
-// livenessOf returns whether the callee e is known to be alive or silent, and pings it if its last answer is not recent. The
-// election key is woken when the answer arrives.
+// livenessOf returns whether the callee e is known to be alive or silent, and pings it if its last answer is not recent.
+// When the answer arrives, the failover election of the procedure or service key runs again.
 func (m *Machine) livenessOf(e *registry.Entry, key election.Key) election.PingResult {
 	p := m.pingHistoryOf(e.Session)
 	if p.unansweredSince.IsZero() && m.Now.Sub(p.answeredAt) >= pongValidity/2 || m.Now.Sub(p.sentAt) >= election.PingWait {

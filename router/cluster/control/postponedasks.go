@@ -17,7 +17,8 @@ import (
 type postponedAsk struct {
 	queuedAsk
 	member *Peer
-	// probe is the number of the probe that the member has yet to answer, or 0 if the member is unreachable.
+	// probe is the number of the probe message that the conflicting callee's router has yet to answer, or 0 if that router
+	// is unreachable.
 	probe uint64
 }
 
@@ -44,9 +45,9 @@ func (m *Machine) postponeRefusal(from *Peer, a *ask, probe uint64) bool {
 	return false
 }
 
-// mayBeLost reports whether p is unreachable or has yet to answer probe, and has not been declared gone. In Majority mode
-// that state can last as long as other members reach p. So mayBeLost returns false once Available mode would have given p
-// up.
+// mayBeLost reports whether the router p is unreachable or has yet to answer the message numbered probe, and has not been
+// declared gone. With partitionPolicy Majority, that state can last as long as other routers reach p. To bound the wait,
+// mayBeLost returns false once the link has been down for a second longer than goneUnrelayed.
 func (m *Machine) mayBeLost(p *Peer, probe uint64) bool {
 	if (p.Up.Load() && p.answeredProbe >= probe) || p.Dropped.Load() {
 		return false
@@ -54,7 +55,8 @@ func (m *Machine) mayBeLost(p *Peer, probe uint64) bool {
 	return p.Linked || m.Now.Sub(p.DownSince) < goneUnrelayed+time.Second
 }
 
-// decidePostponed decides the postponed registration requests whose wait is over, as many as one step can handle.
+// decidePostponed approves or refuses the registration requests that waited for an unresponsive router, once that router has
+// responded or is gone. It handles a limited number in each call.
 func (m *Machine) decidePostponed() {
 	var due []postponedAsk
 	m.postponedAsks = slices.DeleteFunc(m.postponedAsks, func(d postponedAsk) bool {

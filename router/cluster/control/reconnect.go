@@ -9,10 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// A member that declares another member gone publishes the testaments of that member's sessions. After a pause or a split,
-// those sessions may still be open, so their router has to learn that it was declared gone. That needs no extra message: if
-// a peer had acknowledged this router's record list, and now reports version 0 in its Greet, it has removed the list
-// meanwhile.
+// A router that declares another router gone publishes the testaments of that router's sessions. After a pause or a network
+// partition, those sessions may still be open, so their router has to learn that it was declared gone. That needs no extra
+// message: if a peer had acknowledged this router's registry records, and reports their version as 0 when it reconnects, it
+// has removed them meanwhile.
 
 // disconnectionTTL is how long the disconnection of a member that does not come back is remembered.
 const disconnectionTTL = 24 * time.Hour
@@ -22,7 +22,7 @@ type disconnection struct {
 	contract.Reunion
 	replica string
 	members int  // live members when the link broke, including this one
-	hadList bool // true if the member had acknowledged this router's record list
+	hadList bool // true if the peer had acknowledged this router's registry records
 	removed bool // true if this router has removed the member's records
 }
 
@@ -54,8 +54,9 @@ func (m *Machine) noteListRemoved(p *Peer) {
 	}
 }
 
-// noteGreeting detects from have, the Greet.Have of p, whether p had declared this member gone. It also deletes the
-// disconnections of earlier runs of p's replica, which cannot come back.
+// noteGreeting detects whether the reconnected router p had declared this router gone. have is the version of this router's
+// registry records that p still holds, which is then 0. It also forgets the disconnections of p's earlier processes, which
+// cannot come back.
 func (m *Machine) noteGreeting(p *Peer, have uint64) {
 	maps.DeleteFunc(m.disconnections, func(id member.ID, outage *disconnection) bool { return outage.replica == p.Replica && id != p.ID })
 	if outage := m.disconnections[p.ID]; outage != nil && outage.hadList && have == 0 {
@@ -63,8 +64,8 @@ func (m *Machine) noteGreeting(p *Peer, have uint64) {
 	}
 }
 
-// endDisconnection is called when p acknowledges this router's record list. It ends any disconnection from p, and calls
-// OnReunion if either side had declared the other gone.
+// endDisconnection is called when the router p acknowledges this router's registry records. It ends any disconnection from
+// p, and calls OnReunion if either side had declared the other gone.
 func (m *Machine) endDisconnection(p *Peer) {
 	outage := m.disconnections[p.ID]
 	if outage == nil {

@@ -6,7 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// SessionDetail is the content of registry.Record.Detail for a session.
+// SessionDetail holds the identity and the encoded details of a session, as they are replicated to other routers in
+// registry.Record.Detail.
 type SessionDetail struct {
 	_        struct{} `cbor:",toarray"`
 	AuthID   string
@@ -30,8 +31,8 @@ func parseSession(who *registry.Member, e *registry.Record) (*registry.Session, 
 	}}, nil
 }
 
-// addRecord adds a record of a member's list to the table, where calls, publications and lookups
-// see it.
+// addRecord adds e, a session, registration or subscription at the router who, to the routing table, and emits its meta
+// events. For a testament it only accounts for the memory.
 func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry.CalleeHandle) {
 	m.countMemory(e.Key.Realm, m.sizeOfRecord(who, e))
 	switch e.Key.Kind {
@@ -126,7 +127,8 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	}
 }
 
-// removeRecord removes a record from the table. lost means that the member is gone.
+// removeRecord removes the registry record e of the router who from the routing table, and emits its meta events. lost is
+// true if that router is gone, in which case a testament is published.
 func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bool) {
 	m.countMemory(e.Key.Realm, -m.sizeOfRecord(who, e))
 	switch e.Key.Kind {

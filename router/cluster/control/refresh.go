@@ -7,24 +7,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A change that a replica has confirmed to its client is in that replica's record list, but may still be in transit to the
-// other replicas. An operation that must see all such changes first sends a probe to every member. Each answer arrives
-// behind that member's earlier changes. Operations that start at the same time share a probe.
+// A registry change that a router has confirmed to its client may still be in transit to the other routers. An operation
+// that must see all such changes first sends a probe to every router. Each answer arrives behind that router's earlier
+// changes. Operations that start at the same time share a probe.
 
-// pendingRefresh is a Refresh in progress, which waits for all linked members to answer a probe.
+// pendingRefresh is a wait for the other routers' latest registry changes. They have arrived when all connected routers have
+// answered a probe message.
 type pendingRefresh struct {
 	probe   uint64
-	missing map[*Peer]uint64 // members that have not answered, with their linkCount
+	missing map[*Peer]uint64 // maps each peer that has not answered to the number of its link
 	since   time.Time
 	then    []func()
 }
 
-// Refresh calls the function then, within a step, once this router has received all changes that the other replicas have
-// confirmed to their clients so far. It waits at most a second for a replica that does not answer.
+// Refresh calls the function then, with the Machine locked, once this router has received all registry changes that the
+// other routers have confirmed to their clients so far. It waits at most a second for a router that does not answer.
 func (m *Machine) Refresh(then func()) { m.nextRefreshCallbacks = append(m.nextRefreshCallbacks, then) }
 
-// advanceRefresh completes the pending Refresh if all members have answered or AckTimeout has passed, and starts the next
-// one.
+// advanceRefresh runs the callbacks that wait for the other routers' latest registry changes, once all routers have answered
+// a probe or AckTimeout has passed. It then sends a new probe if further callbacks wait.
 func (m *Machine) advanceRefresh() {
 	for {
 		if r := m.refreshing; r != nil {
@@ -57,7 +58,8 @@ func (m *Machine) advanceRefresh() {
 	}
 }
 
-// onRefreshProbed records that p has answered probe, so that the pending Refresh no longer waits for p.
+// onRefreshProbed records that the router p has answered the message numbered probe, which shows that its earlier registry
+// changes have arrived.
 func (m *Machine) onRefreshProbed(p *Peer, probe uint64) {
 	if r := m.refreshing; r != nil && probe >= r.probe {
 		delete(r.missing, p)
@@ -65,8 +67,9 @@ func (m *Machine) onRefreshProbed(p *Peer, probe uint64) {
 	p.answeredProbe = max(p.answeredProbe, probe)
 }
 
-// mayHaveEnded reports whether a procedure has callees or pending grants whose sessions may have ended without this member
-// knowing yet. Callees at this member and at asking are known to be current.
+// mayHaveEnded reports whether a procedure has registered or approved callees at other routers, whose sessions may have
+// ended without this router knowing yet. It ignores the callees registered at the router asking, which are known to be
+// current.
 func (m *Machine) mayHaveEnded(key registry.ProcedureKey, asking *Peer) bool {
 	if slices.ContainsFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to != m.Self.ID }) {
 		return true

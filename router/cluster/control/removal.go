@@ -64,8 +64,8 @@ func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry
 	}
 }
 
-// finishCalleeRemoval reports p as changed. If e was its last callee, it also saves the rotation and emits
-// RegistrationDeleted.
+// finishCalleeRemoval reports the procedure p as changed. If e was its last callee, it also saves the round-robin position
+// and emits RegistrationDeleted.
 func (m *Machine) finishCalleeRemoval(p *registry.Procedure, e *registry.Record) {
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	if len(p.Callees().Entries) == 0 {

@@ -8,12 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// RivalRetry is how long a procedure's owner waits for a conflicting registration to disappear before it revokes that
-// registration again.
+// RivalRetry is how long a router waits for a revoked registration to disappear before it repeats the revocation.
+// Registrations are revoked if they conflict under the policy single.
 const RivalRetry = time.Second
 
-// rivals are the procedures that were registered with policy single on both sides of a split. The
-// owner of the slot keeps one callee (see CalleeList.Survivor) and revokes the others.
+// rivals tracks, by ID, the procedures that were registered with the policy single on both sides of a network partition. The
+// router that owns such a procedure keeps one callee (see CalleeList.Survivor) and revokes the others.
 type rivals map[wamp.ID]*registrationConflict
 
 type registrationConflict struct {
@@ -41,8 +41,8 @@ func (m *Machine) noteConflictingCallees(p *registry.Procedure) {
 	}
 }
 
-// RevokeRivals resolves conflicts after a split. For each procedure with policy single that this member owns, it revokes all
-// callees but one.
+// RevokeRivals resolves conflicts after a network partition. For each procedure with the policy single that this router
+// owns, it revokes all callees but one.
 func (m *Machine) RevokeRivals() {
 	if len(m.rivals) == 0 {
 		return
@@ -94,7 +94,7 @@ func (m *Machine) revokeConflictingCallees(p *registry.Procedure, r *registratio
 	}
 }
 
-// onProbed handles the answer to a probe. All that the member sent before it has arrived.
+// onProbed handles the router p's answer to a probe, which shows that all earlier messages from p have arrived.
 func (m *Machine) onProbed(p *Peer, a *probed) {
 	m.onVersionProbed(p, a.Probe)
 	m.onRefreshProbed(p, a.Probe)

@@ -22,8 +22,8 @@ func (m *Machine) electionOf(p *registry.Procedure) *registry.Procedure {
 	return service
 }
 
-// candidacy returns the registry entry of service, and the record with which a local session takes part in its election.
-// Each is nil if it does not exist.
+// candidacy returns the registry's entry for service, and the local session's entry among the instances that can become
+// active for it. Each is nil if it does not exist.
 func (m *Machine) candidacy(service registry.ProcedureKey, session wamp.ID) (*registry.Procedure, *registry.Entry) {
 	p, ok := m.Table.Find(service)
 	if !ok {
@@ -32,8 +32,8 @@ func (m *Machine) candidacy(service registry.ProcedureKey, session wamp.ID) (*re
 	return p, entryOf(p, m.Self, session)
 }
 
-// resign withdraws a session from the elections of all its services. This precedes the removal of its registrations, of
-// which there may be thousands.
+// resign withdraws a session from the election of the active instance in all of its services. This precedes the removal of
+// its registrations, of which there may be thousands.
 func (m *Machine) resign(session wamp.ID, away bool) {
 	for _, service := range m.election.Candidacies(session) {
 		p, e := m.candidacy(service, session)
@@ -65,8 +65,8 @@ func (m *Machine) Resign(session wamp.ID, few int) (services []registry.Procedur
 	return services
 }
 
-// serviceRegistration is a REGISTER for a service with the policy single, from a session that is not yet a candidate in the
-// service's election.
+// serviceRegistration is a REGISTER for a procedure of a service with the policy single, from a session that is not yet
+// admitted as an instance of that service.
 type serviceRegistration struct {
 	key      registry.RecordKey
 	service  registry.ProcedureKey
@@ -102,8 +102,9 @@ func (m *Machine) isCandidate(service registry.ProcedureKey, session wamp.ID) bo
 	return e != nil && !e.Left()
 }
 
-// registerInSingleService first asks the service's owner to admit the session as the service's instance. The owner admits
-// only one session. So if two instances register at once, one of them gets all procedures.
+// registerInSingleService handles a REGISTER for a service with the policy single. It first asks the router that owns the
+// service to admit the session as the service's instance. That router admits only one session. So if two instances register
+// at once, one of them gets all procedures.
 func (m *Machine) registerInSingleService(r *serviceRegistration) {
 	key := registry.RecordKey{Realm: r.service.Realm, URI: r.service.URI, Session: r.key.Session}
 	if m.askOf[key] == nil {
@@ -124,9 +125,10 @@ func (m *Machine) registerInSingleService(r *serviceRegistration) {
 	})
 }
 
-// continueServiceRegistration continues a REGISTER after the service's owner has answered. If another instance was admitted,
-// the session may still register the procedures that this instance lacks, once the instance has stopped registering. The
-// instance with more procedures then becomes active, and the other loses its registrations.
+// continueServiceRegistration continues a REGISTER for a service with the policy single, after the session was admitted or
+// refused as the service's instance. If another instance was admitted, the session may still register the procedures that
+// this instance lacks, once the instance has stopped registering. The instance with more procedures then becomes active, and
+// the other loses its registrations.
 func (m *Machine) continueServiceRegistration(r *serviceRegistration) {
 	p, registered := m.Table.Find(r.key.Procedure())
 	taken := registered && m.occupied(p.Callees(), r.key.Session)

@@ -20,8 +20,9 @@ type Startup struct {
 	contacts int
 }
 
-// TryToServe makes this member ready if package founding allows it and all peers' record lists have arrived. Otherwise it
-// returns the reason for waiting. The decision and its announcement happen in one step, so nothing can change between them.
+// TryToServe makes this starting router ready if it may join or form a cluster, by the rules of package founding, and all
+// peers' registry records have arrived. Otherwise it returns the reason for waiting. The decision and its announcement are
+// atomic.
 func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why string) {
 	if m.State != Joining {
 		return ""
@@ -66,8 +67,8 @@ func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why s
 	return ""
 }
 
-// isServing reports whether p belongs to a serving cluster: it is Ready, or it is Draining and owns slots. A member that is
-// stopped during startup is Draining too, but owns no slots.
+// isServing reports whether the router p belongs to a serving cluster: it is Ready, or it is Draining and still owns
+// procedures. A router that is stopped during startup is Draining too, but owns none.
 func (m *Machine) isServing(p *Peer) bool {
 	if p.state != Draining {
 		return p.state == Ready

@@ -6,10 +6,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A member's whole record list can have hundreds of thousands of records. So it is built, compared and searched without the
-// machine's lock, and applied over several steps.
+// A router can have hundreds of thousands of registry records. So a full copy of them is built, compared and searched
+// without the Machine's lock, and applied in batches.
 
-// ListTransfer is a pending transfer of this router's whole record list to another member.
+// ListTransfer is a pending transfer of all of this router's sessions, registrations, subscriptions and testaments to
+// another router.
 type ListTransfer struct {
 	to        *Peer
 	linkCount uint64
@@ -17,8 +18,8 @@ type ListTransfer struct {
 	queued    []Message // messages that must arrive behind the list
 }
 
-// sendWholeList starts sending this router's whole record list to p. The list is completed after this step. Changes made
-// meanwhile may already be in it, and are sent again behind it, which is harmless.
+// sendWholeList starts sending a full copy of this router's registry records to p. The copy is completed in the background.
+// Changes made meanwhile may already be in it, and are sent again behind it, which is harmless.
 func (m *Machine) sendWholeList(p *Peer) {
 	m.FlushOwn()
 	if p.transfer != nil {
@@ -32,8 +33,8 @@ func (m *Machine) sendWholeList(p *Peer) {
 	m.Out.Transfers = append(m.Out.Transfers, p.transfer)
 }
 
-// AddRegistrations completes the list with the registrations and encodes it. Sessions come first.
-// It is called without the lock of the machine.
+// AddRegistrations adds the registrations of the router self to the records that f transfers, and encodes them all, sessions
+// first. It is called without the Machine's lock.
 func (f *ListTransfer) AddRegistrations(t *registry.Table, self *registry.Member) {
 	l := f.list
 	l.Records = append(l.Records, t.Registrations(self)...)
@@ -42,8 +43,8 @@ func (f *ListTransfer) AddRegistrations(t *registry.Table, self *registry.Member
 	l.Records = nil
 }
 
-// FinishTransfer sends the list of f, which AddRegistrations has completed, and the messages queued behind it. It sends
-// nothing if the link has been replaced.
+// FinishTransfer sends the full copy of this router's registry records that was prepared in f, and the messages queued
+// behind it. It sends nothing if the link has been replaced.
 func (m *Machine) FinishTransfer(f *ListTransfer) {
 	if f.to.transfer == f && f.to.linkCount == f.linkCount {
 		f.to.transfer = nil
@@ -55,7 +56,8 @@ func (m *Machine) FinishTransfer(f *ListTransfer) {
 	m.EndStep()
 }
 
-// sendAfterTransfer sends msg to p, or queues it behind a pending transfer of this router's whole record list.
+// sendAfterTransfer sends msg to the router p. If a full copy of this router's registry records is being prepared for p, msg
+// is queued behind that copy.
 func (m *Machine) sendAfterTransfer(p *Peer, msg Message) {
 	if p.transfer != nil {
 		p.transfer.queued = append(p.transfer.queued, msg)
@@ -64,11 +66,11 @@ func (m *Machine) sendAfterTransfer(p *Peer, msg Message) {
 	m.Send(p, msg)
 }
 
-// comparison is the difference between a received WholeList and the local copy of the sender's records.
+// comparison is the difference between a newly received full list of a router's registry records and the local copy of them.
 type comparison struct {
 	started bool
 	others  map[registry.RecordKey]struct{} // the received keys, except those of registrations
-	stale   []registry.RecordKey            // keys in the copy that are missing from the list
+	stale   []registry.RecordKey            // keys in the local copy that the received list lacks
 }
 
 // Compare finds the registrations of who that are in t but missing from f, so that they can be removed. It may be called
@@ -92,7 +94,8 @@ func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
 	}
 }
 
-// onWholeList replaces the local copy of p's record list. It applies at most limit records, and returns their number plus 1.
+// onWholeList replaces the local copy of the router p's registry records with f. It applies at most limit records, and
+// leaves the rest in f. It returns the work done: the number of applied records plus 1.
 func (m *Machine) onWholeList(p *Peer, f *WholeList, limit int) int {
 	if f.comparison == nil {
 		f.Compare(m.Table, p.Member)
@@ -138,8 +141,8 @@ type Removal struct {
 	keys   []registry.RecordKey
 }
 
-// removeList removes all records of a member that is gone. If it has many registrations, they are
-// removed in further steps. Until then calls and registrations ignore them.
+// removeList removes all registry records of the lost router p. If the cluster has many procedures, the registrations are
+// removed later, in batches. Until then, calls and new registrations ignore them.
 func (m *Machine) removeList(p *Peer) {
 	p.Version, p.Synced = 0, false
 	p.Dropped.Store(true)
@@ -175,8 +178,8 @@ func (d *Removal) FindKeys(t *registry.Table) {
 	}
 }
 
-// ContinueRemoval removes a part of the registrations, and reports whether there are more. If the
-// member is back, the rest stays, since it sends its list itself.
+// ContinueRemoval removes the next batch of a lost router's registrations, and reports whether there are more. It stops if
+// that router has reconnected, since the router then resends its registrations anyway.
 func (m *Machine) ContinueRemoval(d *Removal) (more bool) {
 	if d.member.Dropped.Load() {
 		m.removeBatch(d)

@@ -11,10 +11,11 @@ import (
 
 // watch tracks the active callee of one procedure, so that changes can be reported.
 type watch struct {
-	id       wamp.ID // the procedure's ID, reserved with Table.Hold
+	id       wamp.ID // the procedure's local ID, reserved while the watch exists
 	publicID wamp.ID // the procedure's latest registration ID for clients
 	key      registry.ProcedureKey
-	// announced is the latest term of a local active callee whose meta event has been published to the local sessions.
+	// announced is the latest election term for which the meta event about a local active callee has been published to the
+	// local sessions.
 	announced uint64
 	activeHistory
 }
@@ -48,8 +49,8 @@ func (m *Machine) scheduleAllActiveChecks() {
 	}
 }
 
-// reportActiveChanges checks the procedures that are scheduled for it, and reports each change of an active callee. It stops
-// tracking procedures whose active callee follows from their callee list or their service.
+// reportActiveChanges reports each change of an active callee among the procedures that were marked as changed. It stops
+// tracking a procedure if its active callee can be derived from its callee list or its service.
 func (m *Machine) reportActiveChanges() {
 	f := &m.failover
 	for _, key := range m.election.Out.Settled {

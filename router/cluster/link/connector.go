@@ -134,7 +134,7 @@ func (d *connector) connect(ctx context.Context, via *Neighbor, h paddedHello) (
 	if err != nil {
 		return nil, err
 	}
-	// From here on the member itself is at the other end of the connection.
+	// The relay now forwards all bytes, so the second handshake is with the target router.
 	return clientHandshake(ctx, s.conn, l.tls, h)
 }
 
@@ -180,9 +180,9 @@ func (d *connector) restoreDirect(ctx context.Context, l *Link) {
 	}
 }
 
-// tryDirectPath tests the direct path with a throwaway padded handshake, if handshakes with the member are padded. The real
-// handshake cannot serve as the test: the other side switches connections when it sends its welcome, so a dropped welcome
-// would break the link.
+// tryDirectPath tests the direct network path with a large throwaway handshake, if the path is suspected of dropping large
+// packets. The real handshake cannot serve as the test: the other side switches connections when it sends its answer, so a
+// dropped answer would break the link.
 func (d *connector) tryDirectPath(ctx context.Context) error {
 	if d.mesh.paddings.of(d.id, d.replica) == nil {
 		return nil

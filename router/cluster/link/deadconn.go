@@ -23,8 +23,9 @@ const (
 	pingInterval = 7 * HeartbeatInterval
 	// longestIdle is the longest time without data on a connection that works.
 	longestIdle = pingInterval + HeartbeatInterval
-	// deadAfter is how long a connection may deliver nothing. TCP has then sent a ping at least four times. It grows with the
-	// link's timeout: TCP doubles its pauses, so one connection can resume later than the other by the length of an outage.
+	// deadAfter is how long one connection of a link may deliver nothing before it is considered dead. TCP has then
+	// transmitted a ping at least four times. A raised link timeout is added to it: TCP doubles its retransmission delay, so
+	// after an outage one connection can resume later than the other by the length of that outage.
 	deadAfter = 4 * time.Second
 )
 
@@ -39,7 +40,7 @@ type readWatch struct {
 	// reads is the connection's read counter at the last check, and idle is how long the counter has not changed.
 	reads uint64
 	idle  time.Duration
-	// overdue is the part of idle in which the reader waited while the other connection delivered.
+	// overdue is how long this connection's reader has waited in vain while the link's other connection delivered data.
 	overdue time.Duration
 	// slow is true if either side was short of CPU while the connection was idle.
 	slow bool
@@ -70,7 +71,7 @@ func (w *readWatch) exceeded(s *stream, limit time.Duration, onlyAnswers bool) b
 	if mayBeBusy && w.overdue < limit+slowGracePeriod {
 		return false
 	}
-	// The reader may be waiting for a processor, or for the rest of a TLS record.
+	// Trust the kernel if it has received data: the reader may only be waiting for a CPU, or for the rest of a TLS record.
 	return !ok || state.SinceData > longestIdle
 }
 

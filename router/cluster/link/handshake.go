@@ -47,7 +47,8 @@ type Hello struct {
 	RelayedBy string `cbor:"10,keyasint,omitempty"`
 	// Move is true if this connection replaces a relayed connection of the existing link whose number is Link.
 	Move bool `cbor:"11,keyasint,omitempty"`
-	// Pings is true if the sender sends pings (Handler.Ping), and accepts handshakes with fullPadding bytes of padding.
+	// Pings is true if the sender sends pings (Handler.Ping). Such a router also accepts handshakes with fullPadding bytes
+	// of filler, which test the network path for large packets.
 	Pings bool `cbor:"12,keyasint,omitempty"`
 }
 
@@ -60,7 +61,8 @@ func (h *Hello) versions() member.Versions {
 type paddedHello struct {
 	Hello
 	Padding []byte `cbor:"13,keyasint,omitempty"`
-	// LargePing asks a relay to send a large ping to the member in Relay.
+	// LargePing asks the relaying router to test its own link to the target router with a ping that is larger than one
+	// packet.
 	LargePing bool `cbor:"14,keyasint,omitempty"`
 }
 

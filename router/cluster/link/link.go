@@ -18,7 +18,7 @@ const (
 	// SilentAfter is how long a link may be silent before new calls avoid it. By then two heartbeats
 	// are missing.
 	SilentAfter = 500 * time.Millisecond
-	// CheckInterval is the interval between checks for silence.
+	// CheckInterval is how often a link checks whether the other router has fallen silent.
 	CheckInterval = 50 * time.Millisecond
 	// maxBatch is the maximum number of control messages in one call of Handler.Messages, since other work waits meanwhile.
 	maxBatch = 256
@@ -29,7 +29,7 @@ const (
 type Link struct {
 	To           member.ID
 	Replica      string
-	id           uint64 // the same on both sides
+	id           uint64 // a random number that identifies the link at both routers
 	RelayedBy    string // the replica that relays the link, or relayed it at first
 	control      *stream
 	calls        *stream
@@ -37,12 +37,12 @@ type Link struct {
 	lastReceived atomic.Int64  // when data last arrived, in nanoseconds since the link came up
 	peerSent     atomic.Uint64 // the timestamp in the other side's latest heartbeat
 	peerSlow     atomic.Bool   // true if the other side has announced a lack of CPU
-	slowNotice   slowNotice    // whether the other side knows that this side is slow
+	slowNotice   slowNotice    // whether the other router knows that this one is short of CPU
 	starvation   *starvation   // detects a lack of CPU here; shared by the links of a Mesh
 	// paddings records the members whose network path is tested for large packets. The links of a Mesh share it.
 	paddings     *paddings
-	largePingDue atomic.Bool   // the next heartbeat is followed by a large ping
-	movedStreams atomic.Int32  // number of connections that have been moved to direct ones
+	largePingDue atomic.Bool   // true if a ping should test the path for large packets
+	movedStreams atomic.Int32  // how many relayed connections were replaced by direct ones
 	handling     atomic.Bool   // control messages are being handled, so later data is not read yet
 	Done         chan struct{} // closed when the link is broken
 	Ended        chan struct{} // closed when Run returns
@@ -214,8 +214,9 @@ func (l *Link) Run(user Handler) error {
 				}
 				continue
 			}
-			// via is not told of received frames, so this goroutine itself writes the messages that they cause. These go to
-			// many connections, and waking a writer for each costs more than the writes.
+			// Received frames are deliberately not counted in via, so that this goroutine itself writes the messages that
+			// they cause. These go to many client connections, and waking a writer goroutine for each costs more than the
+			// writes.
 			if err := user.Frame(b, via); err != nil {
 				return err
 			}
@@ -231,7 +232,7 @@ func (l *Link) Run(user Handler) error {
 	wg.Go(func() {
 		defer close(silences)
 		err := l.monitor(&user, silences)
-		l.paddings.noteEnd(l, err) // before the other side can dial again
+		l.paddings.noteEnd(l, err) // enable the large-packet test before the other side redials
 		l.Close(err)
 	})
 	wg.Wait()

@@ -45,8 +45,9 @@ func (s *starvation) observe(previous, now time.Time) bool {
 	return now.Before(s.until)
 }
 
-// silenceWatch measures the other side's silence across pauses of this process. Each pause resets [Link.silence]. So a
-// replica that pauses often would otherwise keep its link to a lost router, and its votes for that router's callees.
+// silenceWatch measures the other router's silence across pauses of this process, each of which resets the normal silence
+// timer. Without it, a router that pauses often would keep its link to a lost router, and keep voting for that router's
+// callees to stay active.
 type silenceWatch struct {
 	// beat is the timestamp of the last heartbeat received, and checks is the number of monitor ticks since it arrived.
 	beat   uint64
@@ -74,8 +75,8 @@ func (a *silenceWatch) exceeded(l *Link, timeout time.Duration) bool {
 // hangs. If this replica itself was paused, starved of CPU or busy, it must not mistake that for silence of the other side.
 func (l *Link) monitor(user *Handler, silences chan bool) error {
 	timeout := max(user.Timeout, member.BreakAfter)
-	// Without failover.exclusive, a silent member's active callees are replaced. So a longer timeout must also delay the
-	// report of silence.
+	// Reporting a router as silent makes standbys replace its active callees, unless failover.exclusive is set. So a longer
+	// link timeout must also delay that report.
 	silentAfter := SilentAfter + timeout - member.BreakAfter
 	errSilence := fmt.Errorf("%w for %v", linkhealth.ErrSilence, timeout)
 	ticker := time.NewTicker(CheckInterval)

@@ -24,9 +24,9 @@ const (
 	fullPadding = 10 << 10
 	// shortPadding is the padding for routers before 0.9.0, which accept handshakes of at most 4 KiB.
 	shortPadding = 3 << 10
-	// listExchangeWindow is the age of a link up to which silence suggests dropped large packets, because new links exchange
-	// large registration lists. An otherwise idle link then ends with ErrSilence, before its control connection is found
-	// dead.
+	// listExchangeWindow is how long after a link came up a heartbeat timeout is blamed on dropped large packets. New links
+	// exchange large registration lists. If those are dropped, an otherwise idle link times out before its control
+	// connection is found dead.
 	listExchangeWindow = 10 * time.Second
 )
 
@@ -36,8 +36,8 @@ type paddings struct {
 	byReplica map[string]padding
 }
 
-// padding is the size of the handshake padding for one member. It does not survive the replica's restart, which may change
-// its node or release.
+// padding is the number of filler bytes in the handshakes with one router, which test the network path for large packets. It
+// is discarded when that router restarts, since its node or release may change.
 type padding struct {
 	member member.ID
 	size   int
@@ -57,7 +57,8 @@ func (p *paddings) noteEnd(l *Link, err error) {
 	p.set(l.To, l.Replica, size)
 }
 
-// set pads the handshakes with a member from now on. It ignores the size 0.
+// set adds size bytes of filler to all later handshakes with the router id, to test the path for large packets. It ignores
+// the size 0.
 func (p *paddings) set(id member.ID, replica string, size int) {
 	if size == 0 {
 		return
@@ -81,7 +82,8 @@ func (p *paddings) of(id member.ID, replica string) []byte {
 	return make([]byte, known.size)
 }
 
-// sendLargePing sends a large ping with the next heartbeat to a member, if it is linked.
+// sendLargePing tests the link to the router id, if there is one, by sending a ping larger than one packet after the next
+// heartbeat.
 func (l *Mesh) sendLargePing(id member.ID) {
 	link := l.LinkTo(id)
 	if link != nil {

@@ -13,8 +13,8 @@ import (
 // maxRelays is the largest number of connections that a replica relays. A link has two.
 const maxRelays = 128
 
-// relays are the connections that go through this replica because two others cannot reach each
-// other. Bytes are copied without being decoded. The two members perform their handshake inside.
+// relays tracks the connections that this router forwards because two other routers cannot reach each other. Bytes are
+// copied without being decoded, so those routers perform their handshake end to end.
 type relays struct {
 	mu   sync.Mutex
 	open map[*relayed]struct{}

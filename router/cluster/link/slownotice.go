@@ -8,8 +8,8 @@ import (
 // slowNotice tracks whether the other side has learned that this replica is short of CPU. Its fields are heartbeat
 // timestamps (Link.clock).
 type slowNotice struct {
-	// announced is the time from which on all heartbeats have announced that this replica is slow, or 0. It is reset before a
-	// heartbeat withdraws the announcement.
+	// announced is the time since which all heartbeats have announced that this router is short of CPU, or 0. It is reset
+	// before the first heartbeat without that flag is sent.
 	announced atomic.Uint64
 	// confirmed is the timestamp of the latest heartbeat that the other side has echoed.
 	confirmed atomic.Uint64

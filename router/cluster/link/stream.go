@@ -21,7 +21,7 @@ const (
 	maxFrame = 17 << 20
 	// maxControl is the largest control message. A list with a million registrations fits.
 	maxControl = 256 << 20
-	// softLimit is the number of waiting bytes above which senders that can wait must do so.
+	// softLimit is the size of the send buffer, in bytes, at which backpressure begins for senders that are able to wait.
 	softLimit = 4 << 20
 	// hardLimit is the number of waiting bytes above which the link is closed, because the other
 	// side has stopped reading.
@@ -55,7 +55,7 @@ type stream struct {
 	writerIdle    bool // the writer goroutine is blocked on the channel wake
 	flushPromised bool // a sender will call Flush, so the writer need not be woken
 	wake          chan struct{}
-	room          chan struct{} // closed when there is room again; nil if no sender waits
+	room          chan struct{} // closed when the send buffer is no longer full; nil if no sender waits
 
 	protocol    int  // the version that was agreed in the handshake
 	peerPings   bool // the other side has announced pings in the handshake
@@ -87,7 +87,8 @@ func (s *stream) append(via *backlog.Via, size int, encode func(dst []byte) ([]b
 	return nil
 }
 
-// queue is like append, but leaves the flush to its caller. Other senders do not rely on that flush.
+// queue buffers one frame without waking the writer goroutine, so its caller must call Flush. Other senders do not rely on
+// that flush.
 func (s *stream) queue(size int, encode func(dst []byte) ([]byte, error)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -25,11 +25,11 @@ type Driver interface {
 	calls.Clock
 	// Go runs f soon in the background, without the core's mutex.
 	Go(f func())
-	// Output receives a part of the output of a step: callbacks, meta events, revocations and messages for
-	// sessions. The core is locked, so Output must only queue them, in their order. It must not keep the slices.
+	// Output receives the callbacks, meta events, revocations and messages for sessions that the state machine has produced.
+	// The Core is locked, so Output must only queue them, in their order. It must not keep the slices.
 	Output(out control.Output)
-	// AfterStep is called after each step, when the core is unlocked. Only ChangedProcedures, MembersChanged and
-	// KeptRequests are set in out.
+	// AfterStep is called after the state machine has handled an input and the Core is unlocked. Only ChangedProcedures,
+	// MembersChanged and KeptRequests are set in out.
 	AfterStep(out control.Output)
 }
 
@@ -52,8 +52,8 @@ type Config struct {
 	Random func(n int64) int64
 	// Pending calls its argument for each call that was delivered to a local callee and is not answered yet.
 	Pending func(func(calls.Callee, calls.Caller))
-	// MinBatch, if not 0, is how many simultaneous requests form a batch for which later requests wait. Simulations lower
-	// it, because they make few requests at a time.
+	// MinBatch, if not 0, overrides the minimum number of simultaneous client requests that form a batch. Later requests
+	// wait until a batch is answered. Simulations lower it, because they make few requests at a time.
 	MinBatch int
 }
 
@@ -75,22 +75,22 @@ type Core struct {
 	// sessionsLockUsers is the number of goroutines in StepInOrder that hold or wait for the lock Core.sessions.
 	sessionsLockUsers atomic.Int32
 
-	// clusterGrewAt is when the cluster size was last raised, in registry.MonotonicNanos. It is taken after the announcement was
-	// queued on all links.
+	// clusterGrewAt is when the configured cluster size was last raised, in registry.MonotonicNanos. The clock is read after
+	// the message with the new size was queued for all connected routers.
 	clusterGrewAt atomic.Int64
 
 	mu sync.Mutex
 	// links maps each member that the machine considers linked, and no other, to its current link.
 	links map[member.ID]Link
-	// fences tracks the unanswered markers that were sent behind calls, to learn when those calls have arrived. They wait
-	// only for members in links.
+	// fences tracks the unanswered marker frames that were sent behind calls, to learn when those calls have arrived. Only
+	// connected routers must answer.
 	fences peer.Fences
-	// intakeFull is true if the machine has reached MaxPending, so that queued requests must wait.
+	// intakeFull is true if MaxPending client requests are in progress, so that queued requests must wait.
 	intakeFull bool
 	// stalledAt is when a few queued requests are next admitted although the limit of pending requests is reached, so that
 	// stuck requests do not block all realms.
 	stalledAt time.Time
-	// batching is true while the intake queue is paused until the machine's current batch of requests is answered.
+	// batching is true while queued client requests wait for the current batch of requests to be answered.
 	batching bool
 }
 
@@ -121,7 +121,7 @@ func (c *Core) Unlock() { c.mu.Unlock() }
 // Step runs f on the control.Machine under the core's mutex, and performs the resulting output.
 func (c *Core) Step(f func(*control.Machine)) { c.finishStep(c.stepLocked(f), true) }
 
-// deferredOutput is the part of a step's output that is performed after the core's mutex is released.
+// deferredOutput is the part of the state machine's output that is performed after the Core's mutex is released.
 type deferredOutput struct {
 	control.Output        // for Driver.AfterStep
 	links          []Link // links with buffered messages to flush
@@ -136,7 +136,8 @@ func (c *Core) finishStep(rest deferredOutput, now bool) {
 	c.driver.AfterStep(rest.Output)
 }
 
-// stepLocked acquires the core's mutex, and runs the part of a step that needs it. finishStep must follow.
+// stepLocked acquires the Core's mutex, and runs the queued lease operations and then f on the state machine. It returns the
+// output that the caller must pass to finishStep, which runs without the mutex.
 func (c *Core) stepLocked(f func(*control.Machine)) deferredOutput {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -158,8 +159,8 @@ func (c *Core) stepLocked(f func(*control.Machine)) deferredOutput {
 	return rest
 }
 
-// perform carries out the machine's output, and returns the part that must wait until the mutex is released. It loops,
-// because a fence with no linked member completes at once, which causes more output.
+// perform carries out the state machine's output, and returns the part that must wait until the mutex is released. It loops
+// because a wait for calls in transit (a fence) ends at once if no router is connected, which causes more output.
 func (c *Core) perform() (rest deferredOutput) {
 	for {
 		out := c.Machine.TakeOutput()
@@ -198,14 +199,14 @@ func (c *Core) perform() (rest deferredOutput) {
 	}
 }
 
-// transfer builds this router's whole record list and sends it to another router. Building takes too long to hold the core's
-// mutex.
+// transfer builds a full copy of this router's registry records and sends it to another router. Building takes too long to
+// do under the Core's mutex.
 func (c *Core) transfer(t *control.ListTransfer) {
 	t.AddRegistrations(c.Table, c.Self)
 	c.Step(func(m *control.Machine) { m.FinishTransfer(t) })
 }
 
-// remove removes the registrations of a lost member, spread over several steps.
+// remove removes the registrations of a lost router in batches, and releases the mutex between them.
 func (c *Core) remove(r *control.Removal) {
 	more := false
 	c.Step(func(m *control.Machine) { more = m.ContinueRemoval(r) })
@@ -214,8 +215,8 @@ func (c *Core) remove(r *control.Removal) {
 	}
 }
 
-// Eject makes calls avoid a callee here until a time, or ends that if the time is zero. It reports false if the
-// callee has left.
+// Eject makes calls avoid a failing local callee until the time until, or ends that if until is zero. It returns false if
+// the callee has left.
 func (c *Core) Eject(callee *registry.Record, until time.Time) (found bool) {
 	seconds := uint32(0)
 	if !until.IsZero() {

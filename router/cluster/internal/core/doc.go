@@ -1,7 +1,7 @@
 // Package core combines the control protocol and the routing of calls into one router without sockets and goroutines.
 //
-// A [Driver] supplies the clock and runs background work. cluster.Node is the driver in production, and the
-// simulation is another one, so both run the same step.
+// A [Driver] supplies the clock and runs background work. cluster.Node is the driver in production, and the simulation tests
+// have their own, so both run the same logic.
 //
 // # Steps
 //
@@ -10,9 +10,9 @@
 // writes to the links follow after the lock is released. Work
 // that is too long for a step, such as collecting a whole list, runs through Driver.Go and ends in another step.
 //
-// The machine hands a slot over only when all calls that it has routed as the slot's owner have arrived. For that it asks
-// for a fence, a frame that the core sends behind those calls on every link and that each member answers. A member whose
-// link breaks is treated as having answered, because nothing more can arrive from it.
+// A router gives up a hash slot of procedures only when all calls that it has routed as the slot's owner have arrived. To
+// learn that, it sends a marker frame, called a fence, behind those calls on every link, and each router answers it. A
+// router whose link breaks is treated as having answered, because nothing more can arrive from it.
 //
 // # Backpressure
 //
@@ -22,9 +22,10 @@
 //
 // # Batches
 //
-// Eight or more requests in one step are a batch. Further requests gather in the intake until the batch is answered, until it
-// is older than 10 ms, or until they fill a step. So the busier a router is, the more requests share their
-// messages. Nothing but the intake waits for a batch, and a step for a session takes that session's requests out of it.
+// Eight or more client requests that the state machine handles together are a batch. Further requests stay queued until the
+// batch is answered, until it is older than 10 ms, or until maxRequestsPerStep have gathered. So the busier a router is, the
+// more requests share their messages. Only queued requests wait for a batch, and [Core.StepInOrder] runs its session's
+// queued requests at once.
 //
 // # Locks
 //

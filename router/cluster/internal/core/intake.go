@@ -13,23 +13,23 @@ import (
 )
 
 const (
-	// MaxPending is the largest number of requests that the machine handles at a time, unless it is stalled. It keeps
-	// all replicas busy. It is small enough that the resulting messages to the others are handled
+	// MaxPending is the maximum number of client requests, such as REGISTERs, in progress at a time. It is exceeded only if
+	// they are stuck. It is large enough to keep all routers busy, and small enough that they handle the resulting messages
 	// within some tens of milliseconds.
 	MaxPending = 4096
-	// MaxWaiting is how many more requests of one realm wait in memory. Connections with further requests are
-	// not read.
+	// MaxWaiting is the maximum number of one realm's requests, such as REGISTERs, that are queued for the state machine.
+	// Connections with further requests are not read.
 	MaxWaiting = 1024
-	// maxRequestsPerStep is the largest number of requests in one step. Calls are delayed by the
-	// work that a step causes at all replicas. But each step also costs several writes on each link, and a
-	// busy router takes only some tens of these steps in a second.
+	// maxRequestsPerStep is the maximum number of queued client requests that the state machine handles in one batch. Larger
+	// batches would delay calls at all routers. Smaller ones would lower the throughput: each costs several writes on every
+	// link, and a busy router runs only some tens of them in a second.
 	maxRequestsPerStep = 128
-	// minBatch is the minimum number of requests in one step that form a batch, for which later requests wait. It keeps
-	// clients that make one request at a time from waiting for each other.
+	// minBatch is the minimum number of simultaneous client requests that form a batch, for whose answers later requests
+	// wait. It keeps clients that make one request at a time from waiting for each other.
 	minBatch = 8
-	// stallTime is how long the machine must have been at MaxPending to be considered stalled. Its requests then wait for
-	// something other than CPU time, such as a missing owner. So that they do not block all realms, stalledRoom further
-	// requests are admitted in each tick.
+	// stallTime is how long the limit of pending client requests (MaxPending) must have been reached before they are
+	// considered stuck. They then wait for something other than CPU time, such as a router to approve them. So that they do
+	// not block all realms, stalledRoom further requests are admitted in each tick.
 	stallTime   = time.Second
 	stalledRoom = 4
 )
@@ -49,13 +49,13 @@ type intake struct {
 	mu      sync.Mutex
 	waiting fair.Queues[request]
 	length  int // the number of requests in waiting
-	// paused is true while the machine's current batch is unanswered. Requests then wait until the batch ends, or until
-	// maxRequestsPerStep are queued.
+	// paused is true while the previous batch of client requests is unanswered. New requests then stay queued until that
+	// batch ends, or until there are maxRequestsPerStep of them.
 	paused bool
 	// unannounced is true if a request was added since the last Flush.
 	unannounced bool
-	// bySession maps each session with queued requests to their number, so that takeSession need not search for other
-	// sessions.
+	// bySession maps each session to the number of its queued requests. It saves scanning the queue for a session that has
+	// none.
 	bySession map[wamp.ID]int
 	// semaphores maps each realm to a channel with one token for each of its queued requests. Its capacity is MaxWaiting.
 	semaphores map[string]chan struct{}
@@ -65,8 +65,9 @@ func newIntake() intake {
 	return intake{wake: make(chan struct{}, 1), bySession: map[wamp.ID]int{}, semaphores: map[string]chan struct{}{}}
 }
 
-// add queues a request. It blocks while the realm has MaxWaiting requests queued. If via belongs to an event loop, the
-// wake-up is deferred until the loop flushes, so that the requests of one pass are admitted together.
+// add queues a request. It blocks while the realm has MaxWaiting requests queued. If the caller is an event loop, as via
+// indicates, the queue's consumer is woken only when the loop flushes. So the requests of one iteration are handled
+// together.
 func (q *intake) add(ctx context.Context, via *backlog.Via, realm string, r request) {
 	r.semaphore = q.semaphoreOf(realm)
 	select {
@@ -93,7 +94,8 @@ func (q *intake) add(ctx context.Context, via *backlog.Via, realm string, r requ
 	q.Flush(true)
 }
 
-// Flush implements backlog.Flusher. It signals q.wake if there are new requests that need not wait for a batch.
+// Flush implements backlog.Flusher. It wakes the queue's consumer if there are new requests that need not wait for the
+// previous batch to be answered.
 func (q *intake) Flush(bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -103,7 +105,8 @@ func (q *intake) Flush(bool) {
 	q.unannounced = false
 }
 
-// due reports whether there are requests that need not wait for a batch. Called with mu held.
+// due reports whether queued requests should be handled now: the queue is neither empty nor paused, or it holds a full
+// batch. mu must be held.
 func (q *intake) due() bool { return q.length > 0 && !q.paused || q.length >= maxRequestsPerStep }
 
 func (q *intake) hasDue() bool {
@@ -156,7 +159,7 @@ func (q *intake) signal() {
 	}
 }
 
-// take removes and returns up to n requests. It returns nil while they have to wait for a batch.
+// take removes and returns up to n requests. It returns nil while they must wait for the previous batch to be answered.
 func (q *intake) take(n int) (taken []request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -193,8 +196,9 @@ func (q *intake) takeSession(session wamp.ID) []request {
 	return taken
 }
 
-// Submit queues a session's request for Admit. It blocks while the realm has MaxWaiting requests queued, and drops the
-// request if ctx ends meanwhile. via is the connection that the calling goroutine reads, or nil.
+// Submit queues a session's request do, which Admit later runs on the state machine. It blocks while the realm has
+// MaxWaiting requests queued, and drops the request if ctx ends meanwhile. via is the connection that the calling goroutine
+// reads, or nil.
 func (c *Core) Submit(ctx context.Context, via *backlog.Via, realm string, session wamp.ID, do func(*control.Machine)) {
 	c.intake.add(ctx, via, realm, request{session: session, do: do})
 }
@@ -230,13 +234,13 @@ func (c *Core) ForgetRealm(realm string) {
 // Submitted returns a channel that is signaled when sessions' requests may be queued. The receiver should call Admit.
 func (c *Core) Submitted() <-chan struct{} { return c.intake.wake }
 
-// Admit passes some submitted requests to the machine in one step. It reports whether more requests are ready, so that it
-// should be called again.
+// Admit runs one batch of queued client requests on the state machine. It reports whether more requests are ready, so that
+// it should be called again.
 func (c *Core) Admit() (more bool) {
 	c.Step(func(m *control.Machine) {
 		room := c.takeRoom()
 		if room == 0 {
-			return // a later step signals when the machine accepts requests again
+			return // Submitted is signaled when requests are accepted again
 		}
 		c.admit(c.intake.take(room))
 		more = c.intake.hasDue()
@@ -263,8 +267,8 @@ func (c *Core) takeRoom() int {
 // are admitted anyway.
 func (c *Core) isStalled() bool { return c.intakeFull && !c.Machine.Now.Before(c.stalledAt) }
 
-// admit runs requests on the machine and ends the step. If there are at least minBatch, it pauses the intake queue until
-// their batch ends.
+// admit runs client requests on the state machine. If there are at least minBatch, further requests stay queued until these
+// are answered or a short timeout has passed.
 func (c *Core) admit(requests []request) {
 	m := c.Machine
 	run := func() {
@@ -285,8 +289,9 @@ func (c *Core) admit(requests []request) {
 	}
 }
 
-// StepInOrder runs a step for a session, after all queued requests of that session. Thousands of sessions may start and end
-// at once. Only one of them at a time competes with links and ticks for the core's mutex, and realms are served round-robin.
+// StepInOrder runs f on the state machine, after all queued requests of session. Thousands of sessions may start and end at
+// once. Only one of them at a time competes with timers and other routers' messages for the Core's mutex, and realms are
+// served round-robin.
 func (c *Core) StepInOrder(realm string, session wamp.ID, f func(*control.Machine)) {
 	c.sessionsLockUsers.Add(1)
 	c.sessions.Lock(realm)

@@ -12,11 +12,12 @@ import (
 // itself. That limits the queue's length, and how long one session occupies the core's mutex.
 const maxQueuedLeases = 64
 
-// leaseQueue holds the lease operations that no step has run yet. Every step runs all of them first. So an operation waits
-// for only one step, however many sessions renew at once, and runs before its session is closed.
+// leaseQueue holds the callees' pending lease operations, such as renewals. The state machine runs all of them before any
+// other input. So an operation waits for the mutex only once, however many sessions renew at the same time, and runs before
+// its session is closed.
 type leaseQueue struct {
-	// stepping serializes the callers of StepLease, so that only one of them competes with links and ticks for the core's
-	// mutex.
+	// stepping serializes the callers of StepLease, so that only one of them competes with timers and other routers'
+	// messages for the Core's mutex.
 	stepping sync.Mutex
 
 	mu     sync.Mutex
@@ -46,9 +47,9 @@ func (q *leaseQueue) take() []func(*control.Machine) {
 	return taken
 }
 
-// QueueLease queues a lease request for the next step, which runs at the next tick at the latest. The session's requests
-// from Submit run first. QueueLease blocks only if the session has maxQueuedLeases requests queued, because blocking also
-// holds up the session's calls and results.
+// QueueLease queues a lease request, which runs before the state machine's next input, at the next tick at the latest. The
+// session's requests from Submit run first. QueueLease blocks only if the session has maxQueuedLeases requests queued,
+// because blocking also holds up the session's calls and results.
 func (c *Core) QueueLease(session wamp.ID, do func(*control.Machine)) {
 	queued := c.leases.add(session, func(m *control.Machine) {
 		for _, r := range c.intake.takeSession(session) {
@@ -64,8 +65,8 @@ func (c *Core) QueueLease(session wamp.ID, do func(*control.Machine)) {
 // HurryLeases has the queued lease requests processed soon, instead of at the next tick.
 func (c *Core) HurryLeases() { c.intake.signal() }
 
-// StepLease runs do on the machine after the queued lease requests, and returns when it has run. Concurrent callers share
-// one step.
+// StepLease runs do on the state machine after the queued lease requests, and returns when it has run. Concurrent callers
+// share one acquisition of the Core's mutex.
 func (c *Core) StepLease(session wamp.ID, do func(*control.Machine)) {
 	var handled atomic.Bool
 	c.leases.add(session, func(m *control.Machine) {
@@ -82,8 +83,8 @@ func (c *Core) StepLease(session wamp.ID, do func(*control.Machine)) {
 	c.finishStep(rest, true)
 }
 
-// handleLeases runs the queued lease operations on the machine. It calls SetTime first, so the election treats them as a
-// separate step.
+// handleLeases runs the queued lease operations on the state machine. It sets the machine's clock first, so that the
+// election of active callees treats them as a separate input.
 func (c *Core) handleLeases() {
 	inputs := c.leases.take()
 	if len(inputs) == 0 {

@@ -46,8 +46,8 @@ func (c *Core) LinkUp(id member.ID, replica string, l Link) (to *registry.Member
 // LinkDown ends the use of a link on which nothing more arrives, and answers the calls that are lost with it.
 // It returns the member, or nil if the link was not in use.
 //
-// The link is removed in the same step in which the machine learns of the break. Otherwise a new link could come up in
-// between, and the machine would consider that new link broken.
+// Removing the link and informing the state machine are atomic. Otherwise a new link could come up in between, and the
+// machine would consider that new link broken.
 func (c *Core) LinkDown(id member.ID, l Link) (lost *registry.Member) {
 	var last uint64
 	c.Step(func(m *control.Machine) {
@@ -69,7 +69,8 @@ func (c *Core) LinkDown(id member.ID, l Link) (lost *registry.Member) {
 	return lost
 }
 
-// ReceiveMessages passes control messages of a member to the machine, in as many steps as that needs.
+// ReceiveMessages passes another router's control messages to the state machine. It splits large amounts into batches, and
+// releases the mutex between them.
 func (c *Core) ReceiveMessages(from member.ID, messages []control.Message) {
 	for len(messages) > 0 {
 		c.Step(func(m *control.Machine) { messages = m.Receive(from, messages) })

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// SetQuorum sets the number of replicas of which a majority is needed, or 0 for Available mode. It records the time if the
-// number grows.
+// SetQuorum sets the cluster size for partitionPolicy Majority, or 0 for partitionPolicy Available. If the size grows, it
+// records the time.
 func (c *Core) SetQuorum(replicas int) {
 	grows := false
 	c.Step(func(m *control.Machine) {
@@ -21,12 +21,13 @@ func (c *Core) SetQuorum(replicas int) {
 	}
 }
 
-// AnswersLinkCheck reports whether this router may answer a link check from a member whose link came up at upSince. A link
-// check substitutes for a late heartbeat confirmation.
+// AnswersLinkCheck reports whether this router may answer a liveness probe from the router from, whose link came up at
+// upSince. The answer substitutes for a late heartbeat confirmation. It is withheld until that router is sure to know of the
+// last increase of the cluster size.
 //
-// The answer travels on the connection for calls. It could overtake the announcement of a larger cluster size, and so count
-// towards an active callee's majority of the old size. The announcement has arrived once the member has confirmed a later
-// heartbeat. On a link that came up later, it precedes every vote.
+// The answer travels on the connection for calls, and could overtake the control message that announces the larger size. The
+// other router could then keep a callee active with a majority of the old size. The announcement has arrived once that
+// router has confirmed a later heartbeat. On a link that came up later, it precedes every election vote.
 func (c *Core) AnswersLinkCheck(from *registry.Member, upSince time.Time) bool {
 	informedAt := max(from.LastConfirmed.Load(), registry.MonotonicNanos(upSince))
 	return informedAt > c.clusterGrewAt.Load() || c.Table.Flaw.Is(flaw.EarlyLinkCheck)

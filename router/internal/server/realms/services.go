@@ -86,7 +86,8 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 		if p.service == nil {
 			continue
 		}
-		match, _ := cluster.ParseMatch(string(p.Spec.Match)) // Declarations has parsed it
+		// This cannot fail: the call of Declarations above has already validated spec.match.
+		match, _ := cluster.ParseMatch(string(p.Spec.Match))
 		key := cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
 		d := declared[key]
 		d.Service = p.service.ID()

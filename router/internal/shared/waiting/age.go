@@ -11,9 +11,9 @@ import (
 // slightly younger calls, but not before older ones.
 
 const (
-	// sampleInterval is the minimum time between two samples of a timeline.
+	// sampleInterval is the minimum time between two samples of the highest Call.Position.
 	sampleInterval = 10 * time.Millisecond
-	// maxSamples is the number of samples at which a timeline is thinned out.
+	// maxSamples is the number of samples at which a timeline drops some of its older samples, to limit its memory.
 	maxSamples = 2048
 	// samplePrecision controls the thinning of a timeline: a sample is kept only if the gap since the previous kept sample
 	// is at least its age divided by samplePrecision.
@@ -26,8 +26,9 @@ type timeline struct {
 	samples []sample
 	// highest is the highest Call.Position recorded so far.
 	highest uint64
-	// lastRanked is when a call was last ranked. Thinning raises the results of rank, so it is postponed until that caller's
-	// earlier calls, which other routers may still return, have been ranked too.
+	// lastRanked is when the method rank was last called. Dropping samples raises its results, which could reorder one
+	// caller's calls. So no sample is dropped for OrderWait afterwards, while other routers may still hand back that
+	// caller's earlier calls.
 	lastRanked time.Time
 }
 
@@ -68,7 +69,8 @@ func (t *timeline) reset() {
 	}
 }
 
-// rank returns the position by which to sort a call that started at since, but was only now assigned position.
+// rank returns the position by which to sort a call that was first made at another router, at the time since. That is the
+// first position sampled after since, but at most position, the call's own.
 func (t *timeline) rank(position uint64, since, now time.Time) uint64 {
 	t.lastRanked = now
 	at := sort.Search(len(t.samples), func(i int) bool { return t.samples[i].at.After(since) })
@@ -88,9 +90,9 @@ func (m *Machine) begin(c *Call, q *Queue) {
 	}
 	c.rankOffset = c.Position - m.timeline.rank(c.Position, c.Since, m.now)
 	if q.usesHold && len(q.unrouted) > 0 {
-		// A call with an inherited age is sorted before calls that have used a part of their hold time, and only the first
-		// call of a lane is checked for expiry. So treat it as having waited for a callee too, or the calls behind it would
-		// fail late.
+		// A call that was first made at another router may be sorted before calls that have long waited for a callee, and
+		// only the first of these calls is checked for expiry. So treat it as having waited for a callee too, or the calls
+		// behind it would fail late.
 		c.absent = max(c.absent, min(m.now.Sub(c.Since), q.unrouted[0].first().HoldUsed()))
 	}
 }

@@ -28,20 +28,21 @@ const (
 	spareCalls = 8
 )
 
-// CreditRequest asks a callee's arbiter for permission to send the calls that wait at one router. A request with no calls
-// withdraws the previous request.
+// CreditRequest asks a callee's router for permission to send the calls that wait at the requesting router. A request with
+// no calls withdraws the previous request.
 type CreditRequest struct {
 	Calls, Bytes int
 	// Waited is how long the oldest call has waited. It is not a timestamp, because the routers' clocks may differ.
 	Waited time.Duration
 	// Reason is why the calls wait, as far as the requesting router knows.
 	Reason Reason
-	// Settles is true if the router has finished using its last credit, so that the arbiter can release the unused part.
+	// Settles is true if the requesting router is done with its last permission to send calls, so that the capacity still
+	// reserved for it can be released.
 	Settles bool
-	// Flows is the number of flows (groups of callers under queue.fairness) with waiting calls. It is 0 without fairness.
+	// Flows is the number of groups of callers, such as tenants, that have waiting calls. It is 0 without queue.fairness.
 	Flows int
-	// Occupancy is the requesting router's assumption about whether the callee is at its concurrency limit. The arbiter
-	// corrects a wrong value. 0 asks for no correction.
+	// Occupancy is the requesting router's assumption about whether the callee is at its concurrency limit. The callee's
+	// router corrects a wrong value. 0 asks for no correction.
 	Occupancy Occupancy
 }
 
@@ -53,7 +54,7 @@ type Credit struct {
 	Occupancy Occupancy
 }
 
-// Grant is a Credit together with the router to send it to.
+// Grant pairs the answer to a request to send waiting calls with the router that must receive it.
 type Grant[R comparable] struct {
 	To R
 	Credit
@@ -65,15 +66,17 @@ type Arbiter[R comparable] struct {
 	// Random returns a number from 0 to n-1. It is used only with fairness, and may be nil.
 	Random func(n int) int
 
-	// round is the virtual time of stride scheduling: the round in which the last credited call was due. See weights.go.
+	// round is the current virtual time of the stride scheduling among routers: the latest time at which a permitted call
+	// was due. See weights.go.
 	round float64
-	// claims holds the latest credit request of each waiting router, sorted by claim.since.
+	// claims holds each router's latest request to send waiting calls. The router with the oldest call is first.
 	claims []*claim[R]
-	// usage records how long each router's calls have occupied the callee. It is nil without queue.share: Time.
+	// usage records how long each router's calls have occupied the callee. It is nil unless queue.share is Time.
 	usage *routerUsageTable[R]
 }
 
-// claim is an arbiter's record of one router's latest credit request. Calls is decremented as credited calls arrive.
+// claim is one router's latest request to send waiting calls, as stored at the callee's router. Calls is decremented as the
+// permitted calls arrive.
 type claim[R comparable] struct {
 	CreditRequest
 	from    R
@@ -89,9 +92,9 @@ type claim[R comparable] struct {
 	account *routerAccount[R]
 }
 
-// held returns how many places in the callee's concurrency limit are reserved for a router that has a credit (permission to
-// send). A router with further calls keeps one place until it reports the credit as used. Otherwise it would be passed over
-// whenever a call ends before its next request arrives.
+// held returns for how many calls the callee's capacity is reserved, after the router was allowed to send. While the router
+// has further calls, that is at least 1. Otherwise the router would be passed over whenever a call ends before its next
+// request arrives.
 func (c *claim[R]) held() int {
 	if c.Calls > 0 {
 		return max(c.reserved, 1)
@@ -99,17 +102,18 @@ func (c *claim[R]) held() int {
 	return c.reserved
 }
 
-// Empty reports whether no router has a pending credit request.
+// Empty reports whether no router is asking to send calls to the callee.
 func (a *Arbiter[R]) Empty() bool { return len(a.claims) == 0 }
 
-// Ask stores a router's credit request, replacing its previous request.
+// Ask stores t, a router's request to send waiting calls, in place of that router's previous request.
 func (a *Arbiter[R]) Ask(from R, t CreditRequest, now time.Time) {
 	at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.from == from })
 	var previous *claim[R]
 	if at >= 0 {
 		previous = a.claims[at]
 		if previous.credited && !t.Settles && t.Calls > 0 {
-			// The router sent this request before it received the credit. The request that settles the credit will follow.
+			// The router sent this request before it received our permission to send. It will ask again after using that
+			// permission.
 			return
 		}
 		a.claims = slices.Delete(a.claims, at, at+1)
@@ -192,8 +196,9 @@ func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[
 	return grants
 }
 
-// occupancyOf returns the Occupancy to report to a router. room and why are as for Grant, and spare is how many more calls
-// the router could have been granted.
+// occupancyOf returns what to tell a waiting router about whether the callee is at its concurrency limit. room is how many
+// more calls the callee accepts, and why is the reason if room is 0. spare is how many more calls the router could have been
+// allowed to send.
 func occupancyOf(room int, why Reason, spare int) Occupancy {
 	switch {
 	case room == Unlimited || why != 0 && why != Limit:
@@ -204,8 +209,9 @@ func occupancyOf(room int, why Reason, spare int) Occupancy {
 	return Occupied
 }
 
-// Admit returns 0 if a call may be delivered, and otherwise why it has to wait. A call without a credit is admitted only if
-// it overtakes no waiting call and uses no reserved capacity.
+// Admit returns 0 if a call from the router from may be delivered, and otherwise why it has to wait. credited is true if the
+// call was sent with the arbiter's permission. Any other call is admitted only if it overtakes no waiting call and uses no
+// reserved capacity.
 func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	passes := a.free(room) > 0
 	for _, c := range a.claims {
@@ -225,7 +231,8 @@ func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	return Busy
 }
 
-// Expire removes expired credit requests and credits, and those of lost routers. It reports whether it removed any.
+// Expire removes the requests to send calls that have expired or come from lost routers, and frees the capacity reserved for
+// them. It reports whether it removed any.
 func (a *Arbiter[R]) Expire(now time.Time, lost func(R) bool) bool {
 	before := len(a.claims)
 	a.claims = slices.DeleteFunc(a.claims, func(c *claim[R]) bool { return now.After(c.expires) || lost(c.from) })

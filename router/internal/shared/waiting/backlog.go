@@ -6,7 +6,7 @@ import (
 )
 
 // AtLimit returns the number of calls whose callees are at their concurrency limit, and when the oldest of these calls began
-// to wait. It visits every lane, so use it for reports, not once per call.
+// to wait. It visits every full callee, so use it for reports, not once per call.
 func (q *Queue) AtLimit() (calls int, since time.Time) {
 	if !slices.ContainsFunc(q.blocked, (*blockedCallee).atLimit) {
 		return 0, time.Time{}

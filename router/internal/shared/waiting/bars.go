@@ -19,7 +19,7 @@ type OrderKey struct {
 	// Origin is the hash of the callers' router.
 	Origin    uint64
 	Procedure uint64
-	// Callee is the stamp (unique ID) of the callee's registration, or its session ID if Procedure is 0.
+	// Callee is the unique ID of the callee's registration, or the callee's session ID if Procedure is 0.
 	Callee uint64
 }
 
@@ -33,8 +33,9 @@ type Bars struct {
 }
 
 type bar struct {
-	why       Reason
-	procedure uint64 // a recall for this procedure lifts the bar
+	why Reason
+	// procedure is the ID of the refused call's procedure. Bars.Recall must name it to end the refusals.
+	procedure uint64
 	last      uint64
 	expires   time.Time
 }
@@ -58,7 +59,8 @@ func (b *Bars) Raise(w OrderKey, procedure, call uint64, why Reason, now time.Ti
 	return first
 }
 
-// Check returns why the call with the number call must be returned to its origin, or 0 if no bar applies.
+// Check returns a reason to refuse the call with the number call, if it could overtake a refused call with the same key w.
+// Otherwise it returns 0.
 func (b *Bars) Check(w OrderKey, call uint64) Reason {
 	if b.n.Load() == 0 || flaw.Is(flaw.NoBars) {
 		return 0
@@ -84,7 +86,8 @@ func (b *Bars) Recall(origin, procedure, last uint64) {
 	}
 }
 
-// Expire removes old bars, and reports whether any are left.
+// Expire stops refusing calls for each key that has not been passed to Raise for BarLife. It reports whether any keys are
+// left.
 func (b *Bars) Expire(now time.Time) (left bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

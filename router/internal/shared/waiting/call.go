@@ -27,19 +27,20 @@ const (
 // Caller counts the waiting calls of one session. A new call reads the counters, without a lock, to learn whether it could
 // overtake a waiting call.
 type Caller struct {
-	// Waiting is the number of the session's calls in queues. Chained is how many of them are in a chain, and so hold up the
-	// session's calls to other procedures of the same callee.
+	// Waiting is the number of the session's calls in queues. Chained is how many of them also hold up the session's later
+	// calls to other procedures of the same callee.
 	Waiting, Chained atomic.Int32
 }
 
-// Call is the Machine's state for one call. The state is kept after the call is sent, so a returned call regains its
-// position in the queue, and its hold time does not restart.
+// Call is the queueing state of one call. It is kept after the call is sent. So a call that is refused and sent back regains
+// its position in the queue, and its time limit for finding a callee does not restart.
 type Call struct {
-	// Request is set while the call waits.
+	// Request lets the queue inspect, send or fail the call. It is set only while the call waits.
 	Request Request
-	// Caller is nil if the order of the call does not matter.
+	// Caller counts the waiting calls of the calling session. It is nil if the order of the call does not matter.
 	Caller *Caller
-	// Position is unique at this router, and larger for later calls of a caller. It never changes.
+	// Position is the sequence number by which waiting calls are sorted. It is unique at this router, is larger for later
+	// calls of a caller, and never changes.
 	Position uint64
 	// Redelivery is true if the call is sorted before all others. It is set if the call's callee was lost, or a local callee
 	// declined the call, before the call ever waited. Such a call has no earlier Position to be sorted by. It never changes.
@@ -51,24 +52,27 @@ type Call struct {
 	// Size is the call's size in bytes. It must not change while the call waits.
 	Size int
 
-	// rankOffset is subtracted from Position for sorting. It is 0 unless the call inherits its age (age.go), and never
-	// changes.
+	// rankOffset is subtracted from Position for sorting, so that a call that was first made at another router is sorted by
+	// its original age. It is 0 for other calls, and never changes.
 	rankOffset uint64
 
-	// queue and lane are both nil, or lane belongs to queue and lane.calls[index] is this call.
+	// queue and lane are the queue and the sub-queue in which the call waits, as lane.calls[index]. Both are nil if it does
+	// not wait.
 	queue *Queue
 	lane  *lane
 	index int
-	// policy is nil until the call has waited in a queue with spec.queue.
+	// policy holds the call's queue timeout and fairness group. It is nil until the call has waited in a queue with
+	// spec.queue.
 	policy *policyState
 
-	entered time.Time     // when the call entered its lane; see inStateSince
-	absent  time.Duration // time spent in ForCallee before entered
+	entered time.Time     // when the call entered its current sub-queue
+	absent  time.Duration // time spent waiting to be routed or for a callee, in earlier sub-queues
 	// reachable is the part of absent during which a callee was reachable, so that the call waited only for earlier calls in
 	// flight or for the router that owns the procedure. HoldUsed subtracts it.
 	reachable time.Duration
 
-	// chain is the key of the entry in Machine.chains that contains the call, or the zero value if there is none.
+	// chain identifies the caller and callee whose waiting calls must stay in order with this call. It is a key of
+	// Machine.chains, or zero if the call is in no such list.
 	chain chainKey
 	// boundTo identifies the registration of the only callee that may receive the call, or is 0; see Queue.bind.
 	boundTo uint64
@@ -84,8 +88,9 @@ type Call struct {
 	begun bool
 }
 
-// compare is the order in which waiting calls are sent: redeliveries first, since they were made first, and
-// then by rank, which is the position unless a call inherits its age. Lanes and chains use it, and these rules depend on it:
+// compare defines the order in which waiting calls are sent. Redelivered calls go first, since they were made first. The
+// others follow by Call.Position, adjusted for calls that were first made at another router. It sorts both the sub-queues
+// (lanes) and the lists of one caller's calls to one callee (chains), so these rules apply:
 //
 //   - It must not change for two calls while they wait, because lanes and chains are sorted by it.
 //   - Two calls of one caller must keep the order in which they were made, unless a callee received one of
@@ -125,7 +130,7 @@ func (c *Call) State() State {
 	return c.lane.state
 }
 
-// inStateSince returns when a waiting call entered its current state, either individually or because its whole lane moved.
+// inStateSince returns when a waiting call entered its current state, either alone or together with its whole sub-queue.
 func (c *Call) inStateSince() time.Time {
 	if c.lane.moved.After(c.entered) {
 		return c.lane.moved
@@ -139,7 +144,8 @@ func (c *Call) Queue() *Queue { return c.queue }
 // NeedsCredit reports whether the call may be sent only after a callee's router has reserved capacity for it.
 func (c *Call) NeedsCredit() bool { return c.needsCredit }
 
-// Absent returns the total time that the call has spent in the state ForCallee. That excludes waits for a full callee.
+// Absent returns the total time that the call has waited to be routed, or for a reachable callee. That excludes waits for a
+// full callee.
 func (c *Call) Absent() time.Duration {
 	if c.State() == ForCallee {
 		return c.absent + c.queue.m.now.Sub(c.inStateSince())
@@ -151,19 +157,23 @@ func (c *Call) Absent() time.Duration {
 // earlier waits during which a callee was reachable.
 func (c *Call) HoldUsed() time.Duration { return c.Absent() - c.reachable }
 
-// AddAbsent adds d to the result of Absent. It is for time that the call spent without a callee outside of the Machine.
+// AddAbsent adds d to the time that the call has waited without a callee. It is for time that the call spent outside the
+// queues.
 func (c *Call) AddAbsent(d time.Duration) { c.absent += d }
 
-// Class groups the calls that can share a lane: they may go to the same callees, have the same hold time, and are sorted by
-// age. The machine examines only the first call of a lane, so the input of any new rule must be added here. Set it in
-// Request.Class for a selection rule, and in Call.class for an ordering rule. Classes that differ only in ordering repeat
-// the search for callees (Queue.blockEligibleForClass), which is harmless.
+// Class holds the properties by which a queue divides its calls into sub-queues. Calls of one class may go to the same
+// callees, may wait equally long for a callee, and are sorted by age.
+//
+// Only the first call of a sub-queue is examined, so the input of any new rule must be added here. Set it in Request.Class
+// for a selection rule, and in Call.class for an ordering rule. Classes that differ only in ordering repeat the search for
+// callees in Queue.blockEligibleForClass, which is harmless.
 type Class struct {
 	// Declined identifies the callees that answered the call with wamp.error.unavailable.
 	Declined string
-	// Lost is true if a callee was lost while it had the call. Such a call has a longer hold time.
+	// Lost is true if a callee was lost while it ran the call. Such a call may wait longer for another callee to register.
 	Lost bool
-	// Addressed is true if the call names its callee. Such a call has no hold time, so it must not queue behind a held call.
+	// Addressed is true if the call names its callee. Such a call never waits for a callee to register, so it must not queue
+	// behind calls that do.
 	Addressed bool
 	// Group is the group of spec.traffic that gets the call.
 	Group int

@@ -18,8 +18,8 @@ type chainKey struct {
 	callee wamp.ID
 }
 
-// chain holds one caller's waiting calls to one callee, across queues, sorted by compare. Each call in the state Behind has
-// a predecessor in its chain.
+// chain lists one caller's waiting calls to one callee, across procedures, in sending order. A call that waits for an
+// earlier call (the state Behind) is never first.
 type chain []*Call
 
 // chainedCallee returns the callee at which c must stay in order with its caller's other calls. It returns nil if the order
@@ -31,7 +31,8 @@ func (q *Queue) chainedCallee(c *Call) *registry.Entry {
 	return c.Request.SoleCallee(q.callees)
 }
 
-// chain moves c to the chain of its caller's calls to callee. If callee is nil, it only removes c from its current chain.
+// chain moves c to the list that keeps its caller's calls to callee in order. If callee is nil, it only removes c from its
+// current list.
 func (m *Machine) chain(c *Call, callee *registry.Entry) {
 	var key chainKey
 	if callee != nil && c.Caller != nil && !flaw.Is(flaw.NoChains) {
@@ -51,8 +52,8 @@ func (m *Machine) chain(c *Call, callee *registry.Entry) {
 	}
 }
 
-// unchain removes c from the ordered list of its caller's calls to one callee, and schedules the next call of that list for
-// routing.
+// unchain removes c from the ordered list of its caller's calls to one callee. If the next call of that list was waiting for
+// c, it is scheduled for routing.
 func (m *Machine) unchain(c *Call) {
 	calls := m.chains[c.chain]
 	at, _ := slices.BinarySearchFunc(calls, c, compare)
@@ -75,8 +76,8 @@ func (m *Machine) unchain(c *Call) {
 	}
 }
 
-// staysBehind reports whether c would overtake an earlier call of its caller to callee. If so, it moves c to the state
-// Behind. An earlier call in ForRoom in the same queue is ignored, because it is sent first anyway.
+// staysBehind reports whether c would overtake an earlier call of its caller to callee, and if so makes c wait for that
+// call. An earlier call that waits for capacity in the same queue is ignored, because it is sent first anyway.
 func (q *Queue) staysBehind(c *Call, callee *registry.Entry) bool {
 	if callee == nil {
 		q.m.chain(c, nil)
@@ -92,8 +93,8 @@ func (q *Queue) staysBehind(c *Call, callee *registry.Entry) bool {
 	return true
 }
 
-// refreshChains moves each unrouted call to the chain (the ordered list of its caller's calls) for its new callee. That
-// cannot wait until the calls are routed, since other queues consult the chains meanwhile.
+// refreshChains updates the lists that keep each caller's calls to one callee in order, after the callees have changed. That
+// cannot wait until the calls are routed again, since other queues consult the lists meanwhile.
 func (q *Queue) refreshChains() {
 	if len(q.m.chains) == 0 {
 		return
@@ -106,7 +107,8 @@ func (q *Queue) refreshChains() {
 			}
 		}
 	}
-	slices.SortFunc(chained, compare) // so that each leaves the front of one chain for the end of another
+	// Sorted calls are cheap to move: each leaves the front of one list for the end of another.
+	slices.SortFunc(chained, compare)
 	for _, c := range chained {
 		q.m.chain(c, q.chainedCallee(c))
 	}

@@ -57,7 +57,7 @@ func (q *Queue) checkSchedule() error {
 	return nil
 }
 
-// checkLanes verifies the queue's lanes and call counts, and adds each caller's number of calls to waiting.
+// checkLanes verifies the sub-queues and call counts of q, and adds each caller's number of calls to waiting.
 func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 	var calls [states]int
 	var broken error
@@ -145,7 +145,7 @@ func (q *Queue) checkBlocked() error {
 		return fmt.Errorf("it has %d tickets with reason Limit and counts %d", limited, q.limited)
 	}
 	if q.invalid || q.hashAvailability(q.procedure, q.callees) != q.availability {
-		return nil // the next step updates the blocked callees
+		return nil // the callees' state is outdated until the next Machine.Step
 	}
 	for _, l := range q.shared {
 		for i := range q.callees.Entries {
@@ -158,8 +158,7 @@ func (q *Queue) checkBlocked() error {
 	return nil
 }
 
-// checkPolicy verifies that the indexes for spec.queue (stopwatches and flows) contain exactly the calls in the queue's
-// lanes.
+// checkPolicy verifies that the indexes for queue.timeout and queue.fairness agree with the calls in the queue.
 func (q *Queue) checkPolicy() error {
 	if q.policy == nil {
 		return nil

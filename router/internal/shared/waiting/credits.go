@@ -14,7 +14,7 @@ import (
 type blockedCallee struct {
 	// callee is an entry of Queue.callees.
 	callee *registry.Entry
-	// index is the position in blockedSet.blocked, or -1 after the callee was unblocked.
+	// index is the position in blockedSet.blocked, or -1 after the queue has stopped waiting for the callee.
 	index  int
 	reason Reason
 	// occupancy says whether the callee is at its concurrency limit, as its router last reported, or else as derived from
@@ -23,13 +23,14 @@ type blockedCallee struct {
 	// backlog is true if the callee is paused, and the calls waited at its concurrency limit before the pause. Such calls
 	// are not ordered with calls of other procedures, so they can move to the next callee in bulk; see follow.go.
 	backlog bool
-	// lanes holds the calls in ForRoom that wait for this callee and no other.
+	// lanes holds the calls that wait for capacity at this callee and no other.
 	lanes laneSet
 	// sent is when the callee's router was last asked for permission to send calls, or zero if it never was.
 	sent time.Time
 	// granted is how many calls may be sent under the latest permission from the callee's router.
 	granted int
-	// since is when the oldest call began to wait, as of the last credit request in which Settles was true.
+	// since is when the oldest call began to wait, as last reported to the callee's router. Periodic repeats of a request do
+	// not update it.
 	since time.Time
 	// declined is true if the last permission to send calls was returned unused; see Queue.isOutdated.
 	declined bool
@@ -42,22 +43,23 @@ type blockedSet struct {
 	// blocked and byStamp contain the same entries. The slice's fixed order keeps simulations reproducible.
 	blocked []*blockedCallee
 	byStamp map[uint64]*blockedCallee
-	// limited is the number of blocked callees with the reason Limit.
+	// limited is the number of callees in the set that are at their concurrency limit.
 	limited int
-	// due lists the blocked callees that the next step must handle, because they are new, have received a credit, or need
-	// their credit request repeated. So for each call that waits for a credit, a request is either sent or pending here.
+	// due lists the callees that the next Machine.Step must handle: their routers have allowed calls to be sent, or must be
+	// asked for that permission, perhaps again. So for each call that waits for permission, a request is either sent or
+	// pending here.
 	due []*blockedCallee
-	// renewAt is the time of the next check for credit requests that must be repeated.
+	// renewAt is when the queue next checks which of its requests to send calls must be repeated.
 	renewAt time.Time
-	// paused lists the blocked callees that have the reason Paused and are connected to this router.
+	// paused lists the callees in the set that are paused and are connected to this router.
 	paused []*blockedCallee
 	// fullyBlockedClass is the last class of calls for which the queue was waiting for all eligible callees, so that
 	// blockEligibleForClass need not visit them again. It becomes nil when a callee is unblocked or the callees change.
 	fullyBlockedClass *Class
 }
 
-// Blocked returns why the queue waits for the callee whose registration has stamp, or 0 if calls may be sent without asking
-// that callee's router first.
+// Blocked returns why the queue waits for a callee, or 0 if calls may be sent without asking that callee's router first.
+// stamp is the unique ID of the callee's registration.
 func (q *Queue) Blocked(stamp uint64) Reason {
 	t := q.byStamp[stamp]
 	if t != nil {
@@ -66,8 +68,8 @@ func (q *Queue) Blocked(stamp uint64) Reason {
 	return 0
 }
 
-// BlockedOf yields the registration stamp of each callee in list for which the queue waits, and the reason. It may also
-// yield callees that are not in list.
+// BlockedOf yields each callee in list for which the queue waits, as the unique ID of its registration, with the reason. It
+// may also yield callees that are not in list.
 func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 	return func(yield func(uint64, Reason) bool) {
 		if len(list.Entries) < len(q.blocked) {
@@ -90,17 +92,17 @@ func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 // HasBlocked reports whether the queue waits for any callee that could not accept a call.
 func (q *Queue) HasBlocked() bool { return len(q.blocked) > 0 }
 
-// OnlyLimited reports whether every blocked callee is at its concurrency limit.
+// OnlyLimited reports whether every callee for which the queue waits is at its concurrency limit.
 func (q *Queue) OnlyLimited() bool { return q.limited == len(q.blocked) }
 
-// Saturated reports whether calls of the same class as c already wait for room at any callee. All callees that could receive
-// c are then blocked.
+// Saturated reports whether calls with the same eligible callees as c already wait for the first of these callees to have
+// capacity. If so, c has to wait too.
 func (q *Queue) Saturated(c *Call) bool {
 	return len(q.shared) > 0 && q.shared.find(c.class(q.callees)) != nil
 }
 
-// Credit applies the answer of a callee's router to a request to send calls. It returns false if no call waits for that
-// callee. The request must then be withdrawn, so that no capacity is reserved in vain.
+// Credit applies the answer of a callee's router to a request to send calls. It returns false if the procedure has no queue
+// that waits for that callee. The request must then be withdrawn, so that no capacity is reserved in vain.
 func (m *Machine) Credit(key registry.ProcedureKey, stamp uint64, credit Credit) bool {
 	q := m.queues[key]
 	if q == nil || q.byStamp[stamp] == nil {
@@ -135,7 +137,8 @@ func (q *Queue) schedule(t *blockedCallee) {
 	q.markDirty()
 }
 
-// block returns the blockedCallee for callee. If there is none, it adds one and schedules a credit request.
+// block marks callee as unable to accept calls, and returns the queue's state for it. If the callee was not marked yet,
+// block schedules a request to its router for permission to send.
 func (q *Queue) block(callee *registry.Entry, why Reason) *blockedCallee {
 	t := q.byStamp[callee.Stamp]
 	if t != nil {
@@ -184,7 +187,7 @@ func (q *Queue) mayTake(c *Call, t *blockedCallee) bool {
 	return c.Request.MayTake(q.callees, c.class(q.callees), t.callee)
 }
 
-// unblock removes t from the blocked callees. Calls that waited for that callee alone are routed again.
+// unblock stops waiting for the callee t. Calls that waited for that callee alone are routed again.
 func (q *Queue) unblock(t *blockedCallee) {
 	q.rerouteSet(&t.lanes)
 	last := len(q.blocked) - 1
@@ -202,7 +205,8 @@ func (q *Queue) unblock(t *blockedCallee) {
 	q.notePause(t)
 }
 
-// refreshBlocked points the blocked callees to their entries in a new callee list, and removes the callees that are gone.
+// refreshBlocked looks up each callee that the queue waits for in the new callee list. It stops waiting for callees that
+// have left or whose router is down.
 func (q *Queue) refreshBlocked() {
 	q.fullyBlockedClass = nil
 	for i := len(q.blocked) - 1; i >= 0; i-- {
@@ -238,7 +242,7 @@ func (q *Queue) setReason(t *blockedCallee, why Reason) {
 	q.markDirty()
 }
 
-// noteReason sets t.reason, and updates the counts and lists that depend on it.
+// noteReason records why the callee t accepts no calls, and updates the counts and lists that depend on that reason.
 func (q *Queue) noteReason(t *blockedCallee, why Reason) {
 	if t.reason == Limit {
 		q.limited--
@@ -250,19 +254,21 @@ func (q *Queue) noteReason(t *blockedCallee, why Reason) {
 	q.notePause(t)
 }
 
-// firstFor returns the next call to send to the callee t, or nil, and a credit request for all calls that wait for t.
+// firstFor returns the next call to send to the callee t, or nil, and a request for permission to send all calls that wait
+// for t.
 //
-// Without fairness, the returned call is the first by compare, but CreditRequest.Waited is the age of the oldest call. If
-// these are different calls for long, other routers starve. An arbiter sorts only by that age, so adding an offset to it
-// would prioritize calls across routers. The offset must be constant for one call, because isOutdated recognizes the call by
-// its age. A newly queued call triggers no request: the arbiter learns of it after the next credit or renewal.
+// Without fairness, the returned call is the first in sending order, but the request reports the age of the oldest call. If
+// these are different calls for long, other routers starve. The callee's router sorts requests only by that age, so adding
+// an offset to it would prioritize calls across routers. The offset must be constant for one call, because isOutdated
+// recognizes the call by its age. A newly queued call triggers no request: it is reported after the next permission, or when
+// the request is repeated.
 func (q *Queue) firstFor(t *blockedCallee) (*Call, CreditRequest) {
 	var first *Call
 	ask := CreditRequest{Reason: t.reason}
 	for l := range q.lanesFor(t) {
 		ask.Calls += len(l.calls)
 		ask.Bytes += l.bytes
-		// Waited is the maximum over all lanes, because the call that sorts first may be a redelivery with a short wait.
+		// Take the maximum over all sub-queues, because the call that sorts first may be a redelivery with a short wait.
 		ask.Waited = max(ask.Waited, q.m.now.Sub(l.first().Since))
 		if first == nil || compare(l.first(), first) < 0 {
 			first = l.first()
@@ -274,14 +280,15 @@ func (q *Queue) firstFor(t *blockedCallee) (*Call, CreditRequest) {
 	if q.isFair() {
 		next, flows := q.nextTurn(t)
 		ask.Flows = flows
-		if !first.Redelivery { // a redelivered call has already waited for its flow's turn
+		if !first.Redelivery { // a redelivered call has had its turn already, so it stays first
 			first = next
 		}
 	}
 	return first, ask
 }
 
-// lanesFor yields the lanes whose calls wait for room at the callee t, including the eligible shared lanes.
+// lanesFor yields the sub-queues whose calls wait for capacity at the callee t, including those that could also use other
+// callees.
 func (q *Queue) lanesFor(t *blockedCallee) iter.Seq[*lane] {
 	return func(yield func(*lane) bool) {
 		for _, l := range t.lanes {
@@ -318,7 +325,7 @@ func (q *Queue) exchangeCredits() bool {
 	return true
 }
 
-// scheduleRenewals schedules the credit requests that must be repeated.
+// scheduleRenewals schedules a repeat of each request to send calls that is at least Renewal old, in case it was lost.
 func (q *Queue) scheduleRenewals() {
 	now := q.m.now
 	if now.Before(q.renewAt) || flaw.Is(flaw.NoRenewal) {
@@ -345,8 +352,8 @@ func (q *Queue) exchangeCredit(t *blockedCallee) {
 		return
 	}
 	if t.granted > 0 {
-		// Never return two credits in a row unused. Otherwise calls that time out one after the other could keep the callee
-		// idle.
+		// Never give back two permissions to send in a row unused. Otherwise calls that time out one after the other could
+		// keep the callee idle.
 		t.declined = !t.declined && q.isOutdated(t)
 	}
 	if t.declined {
@@ -355,8 +362,8 @@ func (q *Queue) exchangeCredit(t *blockedCallee) {
 	q.spend(t)
 	_, ask := q.firstFor(t)
 	if fresh && ask.Calls == 0 {
-		// No call waits for this callee, but it was full. Asking for one call keeps the callee blocked, so new calls skip it
-		// until its arbiter reports room.
+		// No call waits for this callee, but it was full. Ask to send one call anyway, so that new calls skip the callee
+		// until its router reports free capacity.
 		ask = CreditRequest{Calls: 1, Reason: t.reason}
 	}
 	ask.Settles = settles
@@ -372,11 +379,11 @@ func (q *Queue) exchangeCredit(t *blockedCallee) {
 	}
 }
 
-// isOutdated reports whether a credit was granted for a call that has ended in the queue, and would go to a much newer
-// one. Other routers may have older calls, so the arbiter has to decide again.
+// isOutdated reports whether the callee t has reserved capacity for a call that has since ended in the queue, so that a much
+// newer call would use it. Other routers may have older calls, so the callee's router has to decide again.
 func (q *Queue) isOutdated(t *blockedCallee) bool {
 	if q.isFair() {
-		return false // with fairness, credits do not depend on the age of calls
+		return false // with fairness, routers are not served by the age of their calls
 	}
 	if len(q.shared) > 0 && len(q.blocked) > 1 {
 		return false // the first call is expected to have gone to another callee
@@ -395,9 +402,9 @@ func (q *Queue) spend(t *blockedCallee) {
 		if c == nil || bytes > 0 && bytes+c.Size > CreditBytes {
 			return
 		}
-		// Order across procedures matters only if this is the call's only callee. A call that may go to several must not
-		// move to Behind, where later calls of its own queue would overtake it. In q.shared, a call with a key may go to
-		// several too.
+		// Order across procedures matters only if this is the call's only callee. A call that may go to several callees must
+		// not be set aside to wait for another procedure's call, because later calls of its own queue would overtake it. A
+		// call with a selection key may go to several callees too, if it is in q.shared.
 		keepsToKey := c.Request.Keyed(q.callees) && c.lane.set != &q.shared
 		hasChoice := q.callees.Open() && len(q.callees.Entries) > 1 && !keepsToKey
 		if !hasChoice && q.staysBehind(c, t.callee) {
@@ -418,7 +425,7 @@ func (q *Queue) spend(t *blockedCallee) {
 	}
 }
 
-// notePause updates q.paused after t was added, changed or removed.
+// notePause updates the queue's list of paused local callees, after the callee t was added, changed or removed.
 func (q *Queue) notePause(t *blockedCallee) {
 	if t.callee.Handle == nil {
 		return

@@ -19,10 +19,11 @@
 //
 //   - A [Queue] holds the waiting calls of one procedure. The queues of a realm form a [Machine], which does its work in
 //     steps ([Machine.Step]).
-//   - A lane holds the calls of a queue that wait for the same thing, such as any callee, or the callee that their key
-//     selects. If the first call of a lane cannot be sent, none can.
-//   - A flow is a group of calls that get one share under queue.fairness, such as the calls of a tenant.
-//   - A callee is blocked for a queue after it had no room for a call. The queue then sends it calls only with a credit.
+//   - A lane, or sub-queue, holds the calls of a queue that wait for the same thing, such as any callee, or the callee that
+//     their key selects. If the first call of a lane cannot be sent, none can.
+//   - A flow is a group of callers whose calls get one share under queue.fairness, such as a tenant.
+//   - A callee is blocked for a queue after it had no room for a call. The queue then sends it calls only with a credit,
+//     which is a permission from the callee's router.
 //   - A [CreditRequest] asks for room at one blocked callee. It says how many calls wait, and how long the oldest has
 //     waited.
 //
@@ -33,7 +34,7 @@
 //   - A claim is the arbiter's record of the latest credit request of one router.
 //   - A [Credit] answers a credit request. It reserves places for some calls of the requesting router.
 //
-// Only with queue.share: Time (usage.go):
+// Only if queue.share is Time (usage.go):
 //
 //   - Competitors share the same places. They are the flows of a queue, the routers at an arbiter, or the procedures of a
 //     session.
@@ -95,11 +96,11 @@
 //
 // # Order: bars and recalls
 //
-// Calls are sent without asking for room first, which saves a round trip. When a router returns one,
-// later calls may be in flight behind it. The router raises a bar ([Bars]) and returns those too. The
-// queue sends a recall behind them on every path, and sends no call until all recalls are answered. Links
-// keep their order, so by then every call is either delivered or back in the queue, which sorts them.
-// A queue also recalls before its calls take another path, for example through a new owner.
+// Calls are sent without asking for room first, which saves a round trip. When a router returns one, later calls may be in
+// flight behind it. The router returns those too, which is called raising a bar ([Bars]). The queue sends a probe, called a
+// recall, behind them on every path, and sends no call until all recalls are answered. Links keep their order, so by then
+// every call is either delivered or back in the queue, which sorts them. A queue also recalls before its calls take another
+// path, for example when another router begins to choose their callees.
 //
 // # Order across procedures: chains and gathering
 //

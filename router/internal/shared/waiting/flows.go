@@ -6,9 +6,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// With queue.fairness, the calls of a queue are divided into flows, which take turns. A lane in ForRoom has a rotation of
-// the flows that have calls in it. A credit goes to the flow that has waited longest for its turn. The flow uses it for its
-// first call, in any lane, that the callee may receive. All calls of a session are in one flow, so they keep their order.
+// With queue.fairness, the calls of a queue are divided into flows, such as one per tenant, which take turns. Each sub-queue
+// that waits for capacity keeps its flows in round-robin order. When a callee has capacity, the flow that has waited longest
+// for its turn sends its first call that the callee may receive, from any sub-queue. All calls of a session are in one flow,
+// so they keep their order.
 //
 // A turn costs the same however many flows wait. A flow exists only while it has calls. With queue.share: Time,
 // flowtime.go decides which flow has the turn.
@@ -27,17 +28,17 @@ type flowSet struct {
 	flows map[contract.Flow]*flow
 	// turns is the last sequence number assigned for the round-robin order (laneFlow.turn).
 	turns uint64
-	// usageTables records how long each flow's calls have occupied the callees. It is empty without queue.share: Time.
+	// usageTables records how long each group of callers has occupied the callees. It is empty unless queue.share is Time.
 	usageTables map[usageKey]*flowUsageTable
 }
 
-// rotation is the round-robin order of the flows (groups of callers, such as tenants) with calls in one lane (sub-queue).
+// rotation is the round-robin order of the groups of callers, such as tenants, that have calls in one sub-queue.
 type rotation struct {
-	// order and byFlow contain the same *laneFlow values. order is sorted by laneFlow.turn.
+	// order lists the groups of callers as *laneFlow values, in round-robin order. byFlow indexes the same values.
 	order  list.List
 	byFlow map[*flow]*laneFlow
-	// usage is nil without queue.share: Time. Otherwise byTime contains the same values as order, with the least-served flow
-	// first.
+	// usage records how long each group of callers has occupied the callees. It is nil unless queue.share is Time. If it is
+	// set, byTime contains the same groups as order, with the least-served group first.
 	usage  *flowUsageTable
 	byTime indexedHeap[*laneFlow]
 }
@@ -50,27 +51,29 @@ func (r *rotation) front() *laneFlow {
 	return r.order.Front().Value.(*laneFlow)
 }
 
-// laneFlow holds the calls that one flow (a group of callers, such as a tenant) has in one lane (sub-queue).
+// laneFlow holds the calls that one group of callers, such as a tenant, has in one sub-queue.
 type laneFlow struct {
 	flow *flow
 	// members holds the waiting calls in sending order. It is never empty.
 	members indexedHeap[*flowMember]
-	// turn is a queue-wide sequence number, assigned when the flow joins the lane or is served. The lowest number is served
-	// next, also across lanes.
+	// turn is a queue-wide sequence number, assigned when the group of callers joins the sub-queue or is served. The lowest
+	// number is served next, also across sub-queues.
 	turn     uint64
 	element  *list.Element
 	rotation *rotation
-	// account is nil without queue.share: Time. Otherwise index is the position of this laneFlow in rotation.byTime.
+	// account records how long this group of callers has occupied the callees. It is nil unless queue.share is Time. If it
+	// is set, index is the position in rotation.byTime.
 	account *flowAccount
 	index   int
 }
 
-// flowMember links a waiting call to its flow under queue.fairness.
+// flowMember links a waiting call to the group of callers, such as a tenant, to which queue.fairness assigns it.
 type flowMember struct {
 	call *Call
-	// flow is nil unless the call waits in a queue with fairness.
+	// flow is the call's group of callers. It is nil unless the call waits in a queue with queue.fairness.
 	flow *flow
-	// part is nil unless the call was queued for a full or paused callee. The call is then part.members[index].
+	// part holds the calls of the same group of callers in the same sub-queue, with this call at part.members[index]. It is
+	// nil unless the call was queued for a full or paused callee.
 	part  *laneFlow
 	index int
 }
@@ -80,7 +83,8 @@ func (m *flowMember) before(other *flowMember) bool { return compare(m.call, oth
 
 func (q *Queue) isFair() bool { return q.policy != nil && q.policy.Fairness.By != "" }
 
-// FlowOf returns the number and total size of the waiting calls in the same fairness flow as r. Both are 0 without fairness.
+// FlowOf returns the number and total size of the waiting calls that queue.fairness puts in the same group as r. Both are 0
+// without fairness.
 func (q *Queue) FlowOf(r Request) (calls, bytes int) {
 	if !q.isFair() {
 		return 0, 0
@@ -92,8 +96,8 @@ func (q *Queue) FlowOf(r Request) (calls, bytes int) {
 	return f.calls, f.bytes
 }
 
-// join adds a newly queued call to the flow (group of callers) with the given key. A flow that had no call in the same
-// sub-queue goes to the end of its round-robin order.
+// join adds a newly queued call to the group of callers that key identifies. If the call waits for capacity, and is the
+// group's first in its sub-queue, the group goes to the end of that sub-queue's round-robin order.
 func (s *flowSet) join(m *flowMember, key contract.Flow) {
 	f := s.flows[key]
 	if f == nil {
@@ -158,7 +162,8 @@ func (r *rotation) remove(m *flowMember) {
 	m.part = nil
 }
 
-// nextTurn returns the call that queue.fairness sends next to the callee t, and how many flows wait for that callee.
+// nextTurn returns the call that queue.fairness sends next to the callee t, and how many groups of callers wait for that
+// callee.
 func (q *Queue) nextTurn(t *blockedCallee) (c *Call, flows int) {
 	var due *laneFlow
 	for l := range q.lanesFor(t) {

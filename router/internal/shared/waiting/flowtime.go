@@ -7,30 +7,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// This file implements queue.share: Time (see usage.go) for the flows of a queue. A flow is charged for each call that it
-// sends with a credit, until that call ends for its caller or is returned. Choosing the next flow costs O(log n) in the
-// number of flows.
+// This file shares the callees' time among the groups of callers in one queue, if queue.share is Time; see usage.go. A group
+// is charged for each call that has waited for capacity, from when it is sent until it ends for its caller or is sent back.
+// Choosing the next group costs O(log n) in the number of groups.
 
-// maxPrunedAccounts is the maximum number of idle accounts that one update removes. That keeps up, because an update makes
-// at most one account idle.
+// maxPrunedAccounts is how many usage records of idle groups of callers one update deletes at most. That is enough, because
+// an update makes at most one group idle.
 const maxPrunedAccounts = 2
 
-// usageKey identifies the callees that some flows compete for. Each set of callees has its own usage table, because time
-// spent at other callees must not affect the shares.
+// usageKey identifies a set of callees for which groups of callers compete. Used time is recorded separately for each set,
+// because time spent at other callees must not affect the shares.
 type usageKey struct {
 	group int
 	// stamp identifies the one callee to which the selection keys of the calls lead. It is 0 if any callee may take them.
 	stamp uint64
 }
 
-// flowUsageTable records how long each flow (group of callers) has occupied one set of callees. It exists while any of the
-// flows has waiting or running calls.
+// flowUsageTable records how long each group of callers has occupied one set of callees. It exists while any of the groups
+// has waiting or running calls.
 type flowUsageTable struct {
 	usageTable
 	key      usageKey
 	queue    *Queue
 	accounts map[contract.Flow]*flowAccount
-	// idle holds exactly the accounts without waiting or running calls, with the lowest used time first.
+	// idle holds the usage records of exactly those groups of callers that have no waiting or running calls, with the lowest
+	// used time first.
 	idle indexedHeap[*flowAccount]
 }
 
@@ -38,7 +39,8 @@ type flowAccount struct {
 	account
 	flow  contract.Flow
 	table *flowUsageTable
-	// parts holds the account's waiting calls, with one entry for each sub-queue that uses this usage table.
+	// parts holds the waiting calls of this group of callers, with one entry for each sub-queue that waits for the same
+	// callees.
 	parts []*laneFlow
 	// index is the position in flowUsageTable.idle.
 	index int
@@ -49,7 +51,7 @@ func (a *flowAccount) before(other *flowAccount) bool { return a.used < other.us
 
 func (p *laneFlow) position() *int { return &p.index }
 
-// before reports whether p is served before other, which may be in another lane.
+// before reports whether the group of callers p is served before other, which may be in another sub-queue.
 func (p *laneFlow) before(other *laneFlow) bool {
 	if p.account == nil || other.account == nil || p.account.table != other.account.table {
 		return p.turn < other.turn
@@ -57,11 +59,12 @@ func (p *laneFlow) before(other *laneFlow) bool {
 	return cmp.Or(p.account.compare(&other.account.account), cmp.Compare(p.turn, other.turn)) < 0
 }
 
-// hasAccounts reports whether any flow has waiting or running calls under queue.share: Time. The queue stays open meanwhile.
+// hasAccounts reports whether the queue still measures the callee time used by any group of callers, as it does if
+// queue.share is Time. The queue stays open meanwhile.
 func (q *Queue) hasAccounts() bool { return q.policy != nil && len(q.policy.usageTables) > 0 }
 
-// usageTableFor returns the usage table for the lane of c, creating it if necessary, or nil without queue.share: Time. The
-// caller must add an account to the table.
+// usageTableFor returns the table of the time used at the callees that c waits for, and creates it if necessary. It returns
+// nil unless queue.share is Time. The caller must add an entry to the table.
 func (q *Queue) usageTableFor(c *Call) *flowUsageTable {
 	if !q.policy.SharesTime {
 		return nil
@@ -81,7 +84,8 @@ func (q *Queue) usageTableFor(c *Call) *flowUsageTable {
 	return q.policy.usageTables[key]
 }
 
-// add links part to the usage account of its group of callers, and creates the account if necessary.
+// add links the waiting calls in part to the record of the callee time that their group of callers has used. It creates the
+// record if necessary.
 func (l *flowUsageTable) add(part *laneFlow) {
 	a := l.accounts[part.flow.key]
 	if a == nil {
@@ -96,7 +100,8 @@ func (l *flowUsageTable) add(part *laneFlow) {
 	a.adjust(0)
 }
 
-// remove unlinks part from its usage account.
+// remove unlinks part, which has no waiting calls left, from the record of the callee time that its group of callers has
+// used.
 func (l *flowUsageTable) remove(part *laneFlow) {
 	a := part.account
 	part.rotation.byTime.remove(part)
@@ -104,8 +109,8 @@ func (l *flowUsageTable) remove(part *laneFlow) {
 	a.adjust(0)
 }
 
-// adjust updates the account after a change. places is 1 if one of the flow's calls was sent, -1 if one has ended, and 0 if
-// only a.parts has changed.
+// adjust updates the time used by a group of callers, and the group's rank among the others. places is 1 if one of its calls
+// was sent, -1 if one has ended, and 0 if only its waiting calls have changed.
 func (a *flowAccount) adjust(places int) {
 	l := a.table
 	l.update(&a.account, currentUsage{places: a.places + places, weight: 1, waits: len(a.parts) > 0}, l.queue.m.now)
@@ -121,7 +126,8 @@ func (a *flowAccount) adjust(places int) {
 	l.prune()
 }
 
-// prune removes idle accounts that have not used more than their share. It removes the whole table if no flow is active.
+// prune forgets idle groups of callers that have not used more than their share of the callees' time. It removes the whole
+// table if no group has waiting or running calls.
 func (l *flowUsageTable) prune() {
 	if l.weight == 0 {
 		delete(l.queue.policy.usageTables, l.key)
@@ -137,14 +143,14 @@ func (l *flowUsageTable) prune() {
 	}
 }
 
-// Place is the place in a callee's concurrency limit that one running call occupies. The call's flow is charged for the time
-// until Release.
+// Place represents one running call if queue.share is Time. The time until Release is added to the usage of the call's group
+// of callers.
 type Place struct {
-	// account is nil once the place is released.
+	// account is the usage record to which the call's running time is added. It is nil after Release.
 	account *flowAccount
 }
 
-// takePlace begins to charge an account for a call that was sent.
+// takePlace begins to add the running time of c, which was just sent, to the usage of its group of callers.
 func (a *flowAccount) takePlace(c *Call) {
 	a.adjust(1)
 	c.policy.place = &Place{account: a}

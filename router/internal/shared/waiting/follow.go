@@ -6,12 +6,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// With the policies single, first and last, all calls of a lane wait for the same callee. Calls that wait at a concurrency
-// limit are in no chain, so none of their state depends on which callee that is. Their lanes therefore move to a new active
-// callee as a whole, also through the pause of a handover, without any work per call.
+// With the policies single, first and last, all calls of a sub-queue wait for the same callee. Calls that wait at a
+// concurrency limit are not ordered with calls of other procedures, so none of their state depends on which callee that is.
+// Their sub-queues therefore move to a new active callee as a whole, also through the pause of a handover, without any work
+// per call.
 
-// followsActive reports whether the lanes that wait for t can move to a new active callee, or change their reason for
-// waiting, without routing each call again.
+// followsActive reports whether the calls that wait for the callee t can move to a new active callee, or change their reason
+// for waiting, in bulk and without being routed again.
 func (q *Queue) followsActive(t *blockedCallee) bool {
 	return !q.callees.Open() && !q.callees.AllDrained() && (t.reason == Limit || t.reason == Paused && t.backlog)
 }
@@ -51,8 +52,9 @@ func (q *Queue) followActive() {
 	}
 }
 
-// follow moves l from the blocked callee from to the callee that now gets its calls, and returns the destination. It returns
-// nil if the calls have to be routed separately instead. previous is the destination of the previous lane, or nil.
+// follow moves the sub-queue l from the callee from to the callee that now gets its calls, and returns the destination. It
+// returns nil if the calls have to be routed separately instead. previous is the destination of the last sub-queue that was
+// moved, or nil.
 func (q *Queue) follow(l *lane, from, previous *blockedCallee) *blockedCallee {
 	callee := l.first().Request.SoleCallee(q.callees)
 	if callee == nil {
@@ -66,9 +68,9 @@ func (q *Queue) follow(l *lane, from, previous *blockedCallee) *blockedCallee {
 		return nil
 	}
 	to := q.byStamp[callee.Stamp]
-	// Do not merge with lanes that already wait for the destination. They may have the same class, and a set allows one lane
-	// per class. Their calls may also be in chains because of to.reason, which would be overwritten. Neither problem arises
-	// with lanes that came from the same callee.
+	// Do not merge with sub-queues that already wait for the destination. They may have the same Class, and a callee has
+	// only one sub-queue per Class. Their calls may also be ordered across procedures because of to.reason, which would be
+	// overwritten. Neither problem arises with sub-queues that came from the same callee.
 	if to != nil && to != from && to != previous && (to.reason == Gone || len(to.lanes) > 0) {
 		return nil
 	}

@@ -2,9 +2,9 @@ package waiting
 
 import "slices"
 
-// InstanceArbiter divides the instanceConcurrency of one session among its procedures P. The Arbiter of each procedure then
-// divides that procedure's share among the routers. Procedures with waiting calls get the free places in round-robin order:
-// a procedure moves to the end when one of its calls is delivered.
+// InstanceArbiter divides instanceConcurrency, the limit on all open calls of one callee session, among the session's
+// procedures P. The Arbiter of each procedure then divides that procedure's share among the routers. Procedures with waiting
+// calls are served in round-robin order: a procedure moves to the end when one of its calls is delivered.
 //
 // The zero value has no procedures. It is not safe for concurrent use.
 type InstanceArbiter[P comparable] struct {
@@ -12,16 +12,17 @@ type InstanceArbiter[P comparable] struct {
 	order []contender[P]
 	// room is instanceConcurrency minus the session's open calls, as of the last SetRoom.
 	room int
-	// changed is true if a procedure's share of the free places may have grown since the last call of Due.
+	// changed is true if a procedure's share of the session's free capacity may have grown since the last call of Due.
 	changed bool
-	// usage records how long each procedure's calls have occupied the session. It is nil without queue.share: Time.
+	// usage records how long each procedure's calls have occupied the session. It is nil unless queue.share is Time.
 	usage *procedureUsageTable
 }
 
 type contender[P comparable] struct {
 	procedure P
 	Demand
-	// account is nil without queue.share: Time.
+	// account records how long the procedure's calls have occupied the callee's session. It is nil unless queue.share is
+	// Time.
 	account *account
 }
 
@@ -34,7 +35,8 @@ type Demand struct {
 	Waits, Wants bool
 }
 
-// Demand summarizes the arbiter's credit requests. room is how many more calls the procedure's own concurrency limit allows.
+// Demand returns how much of the callee's capacity is reserved for waiting routers, and whether they need more. room is how
+// many more calls the procedure's own concurrency limit allows.
 func (a *Arbiter[R]) Demand(room int) Demand {
 	d := Demand{Waits: !a.Empty()}
 	calls := 0
@@ -58,7 +60,8 @@ func (a *InstanceArbiter[P]) SetRoom(room int) {
 	a.room = room
 }
 
-// Update sets the demand of p. A procedure that begins to wait is served after all other waiting procedures.
+// Update records how much of the session's capacity the procedure p has reserved, and whether it needs more. A procedure
+// that begins to wait is served after all other waiting procedures.
 func (a *InstanceArbiter[P]) Update(p P, d Demand) {
 	at := a.find(p)
 	switch {
@@ -87,7 +90,7 @@ func (a *InstanceArbiter[P]) Served(p P) {
 	}
 }
 
-// free returns how many more calls the session accepts, beyond those that credits have reserved.
+// free returns how many more calls the session accepts, beyond those that routers have already been allowed to send.
 func (a *InstanceArbiter[P]) free() int {
 	free := a.room
 	for _, c := range a.order {
@@ -96,8 +99,9 @@ func (a *InstanceArbiter[P]) free() int {
 	return free
 }
 
-// Room returns how many more calls p may deliver to the session, including those that its credits reserve. If Demand.Wants
-// is false for p, as for a call that has not waited, p ranks behind all procedures for which it is true.
+// Room returns how many more calls the procedure p may deliver to the session, including those for which capacity is
+// reserved. If p has not asked for more capacity, as for a call that has not waited, it ranks behind all procedures that
+// have.
 func (a *InstanceArbiter[P]) Room(p P) int {
 	held := 0
 	competitors := 0
@@ -115,7 +119,7 @@ func (a *InstanceArbiter[P]) Room(p P) int {
 			}
 		}
 	}
-	// The free places are distributed round-robin among the waiting procedures.
+	// The free capacity is distributed round-robin among the waiting procedures.
 	return held + max(0, a.free()-ahead+competitors)/(competitors+1)
 }
 

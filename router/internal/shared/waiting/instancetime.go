@@ -8,11 +8,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// This file implements queue.share: Time (see usage.go) for the procedures of an InstanceArbiter, which are then served in
-// the order of their usage.
+// This file shares the time of one callee session among its procedures, if queue.share is Time; see usage.go. The procedure
+// with the lowest usage is served first.
 
-// procedureUsageTable records how long each procedure has occupied a session. Accounts are keyed by procedure ID, because
-// excess usage must be remembered after the procedure's Arbiter is gone.
+// procedureUsageTable records how long each procedure's calls have occupied a callee session. It is keyed by procedure ID,
+// because excess usage must be remembered even while none of the procedure's calls wait.
 type procedureUsageTable struct {
 	usageTable
 	accounts map[wamp.ID]*account
@@ -52,7 +52,8 @@ func (a *InstanceArbiter[P]) ShareTime(p P, id wamp.ID, open int, now time.Time)
 	}
 }
 
-// compareTime orders procedures by usage, lowest first. A procedure briefly has no account after queue.share has changed.
+// compareTime orders procedures by their usage of the callee's session, lowest first. It returns 0 if either has no recorded
+// usage, as happens briefly after queue.share has changed.
 func (c contender[P]) compareTime(other contender[P]) int {
 	if c.account == nil || other.account == nil {
 		return 0

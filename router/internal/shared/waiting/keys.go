@@ -41,7 +41,8 @@ func (q *Queue) newCandidates(list *registry.CalleeList) []*registry.Entry {
 	return found
 }
 
-// keepsKeys reports whether the calls that wait for t can stay there, unless their keys prefer one of candidates.
+// keepsKeys reports whether the calls whose selection keys led to the callee t can keep waiting for it. They then only need
+// to be compared with candidates, the newly eligible callees.
 func (q *Queue) keepsKeys(t *blockedCallee, candidates []*registry.Entry) bool {
 	return q.boundUntil.IsZero() && t.reason != Paused && q.healthy(t.callee) && !slices.Contains(candidates, t.callee)
 }
@@ -61,7 +62,8 @@ func (q *Queue) revalidateKeys(candidates []*registry.Entry) {
 	q.revalidateShared()
 }
 
-// rerouteMovedKeys moves a call that waits for t to ForCallee if its key prefers one of candidates.
+// rerouteMovedKeys marks a call that waits for the callee t to be routed again, if its selection key prefers one of the
+// newly eligible callees in candidates.
 func (q *Queue) rerouteMovedKeys(t *blockedCallee, candidates []*registry.Entry) {
 	moves := func(c *Call) bool {
 		return slices.ContainsFunc(candidates, func(e *registry.Entry) bool { return c.Request.KeyPrefers(e, t.callee) })

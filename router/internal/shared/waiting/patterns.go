@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
-// queueIndex is a set of queues, sorted by the literalPrefix of their keys and then by URI.
+// queueIndex is a set of queues, sorted by the part of their URI before any wildcard, and then by the whole URI.
 type queueIndex = btree.BTreeG[*Queue]
 
 func newQueueIndex() *queueIndex {
@@ -20,7 +20,8 @@ func newQueueIndex() *queueIndex {
 	})
 }
 
-// ascendFrom visits the queues in index whose literalPrefix is at least start, in order, until visit returns false.
+// ascendFrom visits the queues in index in order, until visit returns false. It skips those whose URI, up to any wildcard,
+// sorts before start.
 func ascendFrom(index *queueIndex, start string, visit func(*Queue) bool) {
 	index.AscendGreaterOrEqual(&Queue{Key: registry.ProcedureKey{Match: registry.Exact, URI: start}}, visit)
 }
@@ -51,7 +52,7 @@ func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 }
 
 // invalidateWildcards reroutes the calls of the wildcard patterns that may overlap the new pattern key. Two patterns can
-// only overlap if the literalPrefix of one begins with the literalPrefix of the other.
+// only overlap if the fixed prefix of one begins with the fixed prefix of the other.
 func (m *Machine) invalidateWildcards(key registry.ProcedureKey) {
 	if m.wildcards.Len() == 0 {
 		return
@@ -97,7 +98,7 @@ func (m *Machine) markUnservedDirty(key registry.ProcedureKey) (recalling []Path
 	return recalling
 }
 
-// indexFor returns the index that a queue belongs in, or nil.
+// indexFor returns the index that q belongs in: that of wildcard patterns, that of exact URIs without callees, or nil.
 func (m *Machine) indexFor(q *Queue) *queueIndex {
 	switch {
 	case q.Key.Match == registry.Wildcard:

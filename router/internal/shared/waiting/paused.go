@@ -14,7 +14,7 @@ type retries struct {
 	stopped map[pausedCallKey]bool
 }
 
-// pausedCallKey identifies the calls of one caller to one paused callee. callee is the stamp of the registration.
+// pausedCallKey identifies the calls of one caller to one paused callee. callee is the unique ID of the registration.
 type pausedCallKey struct {
 	caller *Caller
 	callee uint64
@@ -62,8 +62,8 @@ func (q *Queue) passCallback(c *Call, t *blockedCallee) (sent bool) {
 	return false
 }
 
-// retryLater holds back the calls with key, and schedules the queue's calls to be routed again within PollInterval. Polling
-// is needed because no credit arrives for a paused callee.
+// retryLater holds back one caller's calls to one paused callee, and schedules the queue's calls to be routed again within
+// PollInterval. Polling is needed because a paused callee's router does not announce free capacity.
 func (q *Queue) retryLater(key pausedCallKey) {
 	if q.retryAt.IsZero() {
 		q.stopped = map[pausedCallKey]bool{}

@@ -2,23 +2,23 @@ package waiting
 
 import "github.com/wamp-operator/wamp-operator/internal/callsettings"
 
-// PolicyOverhead is the maximum number of bytes that spec.queue adds to a waiting call. A call reaches it if it is alone in
-// its fairness flow.
+// PolicyOverhead is the maximum number of bytes of memory that spec.queue adds to a waiting call. A call reaches it if it is
+// the only waiting call of its fairness group.
 const PolicyOverhead = 512
 
-// policy is the state of a queue for spec.queue. It indexes the calls of each lane by their queue timeout (timeout.go) and
-// by their fairness flow (flows.go). The lanes themselves stay sorted by age.
+// policy holds a queue's settings from spec.queue, and indexes its calls by queue timeout and by fairness group. The
+// sub-queues themselves stay sorted by age.
 type policy struct {
 	callsettings.Queue
 	timeouts
 	flowSet
 }
 
-// policyState is the state of a call for spec.queue.
+// policyState holds a call's queue timeout and fairness group, for a procedure with spec.queue.
 type policyState struct {
 	wait   queueTimeout
 	member flowMember
-	// place tracks the running time of the call's last delivery under queue.share: Time. It may be nil.
+	// place tracks the running time of the call's last delivery, if queue.share is Time. It may be nil.
 	place *Place
 }
 

@@ -23,11 +23,11 @@ type Queue struct {
 	deadline time.Time
 	dirty    bool
 
-	// Each waiting call is in exactly one lane, either in one of the following sets or in blockedCallee.lanes.
+	// Each waiting call is in exactly one sub-queue, either in one of the following sets or in blockedCallee.lanes.
 	unrouted laneSet // calls that wait to be routed, or for a reachable callee
 	behind   laneSet // calls that wait for their caller's earlier call to another procedure
-	// unsorted holds lanes that were moved to ForCallee as a whole, and whose classes may be outdated. No call is routed
-	// until it is empty, since it may contain an earlier call. It is empty unless rerouted is true.
+	// unsorted holds sub-queues that were marked as a whole to be routed again, and whose calls have yet to be regrouped. No
+	// call is routed until it is empty, since it may contain an earlier call. It is empty unless rerouted is true.
 	unsorted laneSet
 	// shared holds the calls that wait for capacity at any of several callees. The queue is already requesting capacity from
 	// every callee eligible for them, so a new call of the same Class can join without checking the callees.
@@ -40,11 +40,12 @@ type Queue struct {
 	// pass identifies the current pass over the unrouted calls, which can take several steps. It is 0
 	// between passes.
 	pass uint64
-	// rerouted is true if calls were moved to ForCallee since the last routing pass ended. The queue is then dirty.
+	// rerouted is true if calls were marked to be routed again since the last routing pass ended. The queue is then
+	// scheduled for Machine.Step.
 	rerouted bool
 	// usesHold is true once a call in the queue has been held because the procedure had no callee.
 	usesHold bool
-	// policy is nil until the procedure has spec.queue.
+	// policy holds the state for queue timeouts and fairness. It is nil until the procedure has spec.queue.
 	policy *policy
 
 	routingState
@@ -61,7 +62,7 @@ func (q *Queue) UsesHold() bool { return q.usesHold }
 
 func (q *Queue) empty() bool { return q.calls == [states]int{} }
 
-// markDirty schedules the queue for the next step.
+// markDirty schedules the queue to be processed by Machine.Step.
 func (q *Queue) markDirty() {
 	if !q.dirty {
 		q.dirty = true
@@ -78,12 +79,13 @@ func (q *Queue) wakeWithin(d time.Duration) {
 	}
 }
 
-// advance sends the calls that can be sent, and closes the queue if it is no longer needed. It returns false if the step's
-// work budget runs out first. No credit is spent before all calls are routed, since an unrouted call may have to go first.
+// advance sends the calls that can be sent, and closes the queue if it is no longer needed. It returns false if the work
+// budget of Machine.Step runs out first. It uses reserved callee capacity only after all calls are routed, since an unrouted
+// call may have to go first.
 func (q *Queue) advance() bool {
 	q.refresh()
 	q.recallFormerPath()
-	if !q.refuseOverdue(answerWait) { // even if the code below returns early
+	if !q.refuseOverdue(answerWait) { // done first, so that calls time out even if the code below returns early
 		return false
 	}
 	if q.recalling() {
@@ -104,7 +106,7 @@ func (q *Queue) advance() bool {
 	if !q.exchangeCredits() {
 		return false
 	}
-	if len(q.due) == 0 && !q.refuseOverdue(0) { // a call for which there is a credit is not refused
+	if len(q.due) == 0 && !q.refuseOverdue(0) { // done last, so that a call that can be sent does not time out
 		return false
 	}
 	switch {
@@ -130,8 +132,8 @@ func (q *Queue) gather() bool {
 	m.gathered = q.procedure
 	recalling := m.markUnservedDirty(q.Key)
 	if len(recalling) > 0 {
-		// The URIs' queues move their calls only when their recalls (probes sent behind calls in flight) are answered. A new
-		// recall on the same paths is answered later, so it makes this queue wait long enough.
+		// The URIs' queues move their calls only after the probes that they sent behind their calls in flight are answered.
+		// A new probe on the same paths is answered later, so it makes this queue wait long enough.
 		q.recallOn(recalling)
 	}
 	q.markDirty()
@@ -170,8 +172,8 @@ func (q *Queue) routeAll() bool {
 	}
 }
 
-// firstUnrouted returns the next call to route, or nil, and the total size of the calls left to route. It skips a lane if no
-// callee was found for the lane's first call in this pass.
+// firstUnrouted returns the next call to route, or nil, and the total size of the calls left to route. It skips a sub-queue
+// if the current routing pass has found no callee for its first call.
 func (q *Queue) firstUnrouted() (first *Call, bytes int) {
 	for _, l := range q.unrouted {
 		c := l.first()
@@ -216,8 +218,8 @@ func (q *Queue) route(c *Call) {
 	}
 }
 
-// awaitCallee keeps c waiting because no callee, or no owner of the procedure, is available. It fails c if they have been
-// unreachable for too long. Only the first call of a lane is checked, since it has waited longest.
+// awaitCallee keeps c waiting because no callee is available, or no router that could choose one. It fails c if they have
+// been unreachable for too long. Only the first call of a sub-queue is checked, since it has waited longest.
 func (q *Queue) awaitCallee(c *Call, why Reason) {
 	absent := c.Absent()
 	hold := c.Request.Hold()

@@ -10,8 +10,8 @@ type Reason uint8
 const (
 	Gone        Reason = 1  // the callee has left
 	Busy        Reason = 2  // the callee's connection, or the link to its router, is full
-	Stale       Reason = 3  // the owner that chose the callee was replaced, or the callee list was outdated
-	NotOwner    Reason = 4  // the receiving router does not own the procedure
+	Stale       Reason = 3  // the router that chose the callee has lost that role, or the callee list was outdated
+	NotOwner    Reason = 4  // the receiving router is not the one that chooses the procedure's callees
 	NoCallee    Reason = 5  // the procedure has no callee
 	Limit       Reason = 6  // the callee is at its concurrency limit
 	Unavailable Reason = 7  // the callee answered wamp.error.unavailable
@@ -26,7 +26,7 @@ const (
 	Changed  Reason = 255 // the callee list has changed during the attempt
 )
 
-// LacksRoom reports whether r means that a callee exists but is full or paused, so that the call has to wait for a credit.
+// LacksRoom reports whether r means that a callee exists but is full or paused, so that the call has to wait for capacity.
 func (r Reason) LacksRoom() bool { return r == Busy || r == Limit || r == Paused }
 
 // ErrPaused is the error of a delivery to a callee that is Paused.

@@ -9,19 +9,21 @@ import (
 )
 
 const (
-	// minOwnerPause and maxOwnerPause bound the backoff between attempts to send calls to the router that owns a procedure.
+	// minOwnerPause and maxOwnerPause bound the backoff between attempts to send calls to the router that chooses a
+	// procedure's callees.
 	minOwnerPause = 5 * time.Millisecond
 	maxOwnerPause = 250 * time.Millisecond
 )
 
-// Path is the route of calls to the router To. Through is the procedure's owner if it forwards the calls, and otherwise
-// equals To.
+// Path is the route of calls to the router To. Through is the router that chooses the callee and forwards the calls, or
+// equals To if the calls go directly.
 type Path struct{ Through, To *registry.Member }
 
 // Refusal describes why a router has returned a call.
 type Refusal struct {
 	From *registry.Member
-	// Callee is the stamp of the callee that did not accept the call. It is 0 if the procedure's owner found no callee.
+	// Callee identifies the registration of the callee that did not accept the call. It is 0 if the refusing router chose no
+	// callee.
 	Callee uint64
 	Reason Reason
 	// Followed is true if the caller has sent further calls after the refused call.
@@ -30,16 +32,18 @@ type Refusal struct {
 
 // refusalState is the state that a queue keeps after other routers have refused and returned its calls.
 type refusalState struct {
-	// recall is set while calls in flight may still be returned. No call is sent meanwhile.
+	// recall tracks the wait for calls in flight that may still be refused and sent back. No call is sent until it is nil.
 	recall *recall
 	// needsRecall is true if a callee was found unable to accept calls since recallFrom last probed for the calls in flight.
 	needsRecall bool
-	// notOwner is the router that last refused a call with NotOwner, or nil.
+	// notOwner is the last router that refused a call because it is not responsible for choosing the procedure's callees, or
+	// nil.
 	notOwner *registry.Member
-	// ownerPause is the end of the backoff after the procedure's owner has refused a call. No call is sent to the owner
-	// before it.
+	// ownerPause is the end of the backoff after a refusal by the router that chooses the procedure's callees. No call is
+	// sent to that router before then.
 	ownerPause time.Time
-	// boundUntil is when Call.boundTo expires for all calls of the queue. It is zero if no call is bound to a callee.
+	// boundUntil is when the calls that Queue.bind has restricted to one callee may go to other callees again. It is zero if
+	// no call is restricted.
 	boundUntil time.Time
 }
 
@@ -49,8 +53,8 @@ type recall struct {
 	until   time.Time
 }
 
-// Return queues a call that a router has refused. That router also refuses the calls in flight behind it (see Bars), so
-// Return starts a recall to wait for them.
+// Return queues a call that a router has refused. That router also refuses the calls in flight behind it, so the queue sends
+// nothing until those are delivered or back.
 func (m *Machine) Return(c *Call, called registry.ProcedureKey, refusal Refusal) {
 	m.Add(c, called)
 	q := c.queue
@@ -70,7 +74,8 @@ func (m *Machine) Barred(key registry.ProcedureKey, from *registry.Member) {
 }
 
 // Recalled applies the confirmation that the calls up to number last on one Path were delivered or returned. through and to
-// are the hashes of the path's routers. owns is true if the router to acts as the procedure's owner.
+// are the hashes of the path's routers. owns is true if the destination router is now responsible for choosing the
+// procedure's callees.
 func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, owns bool) {
 	q := m.queues[key]
 	if q == nil {
@@ -87,15 +92,15 @@ func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, 
 	q.markDirty()
 }
 
-// noteRefusal blocks the callee, or backs off from the procedure's owner, so that further calls are not refused for the same
-// reason.
+// noteRefusal keeps further calls from being refused for the same reason as c. It makes the queue wait for the callee, or
+// back off from the router that chooses the callees.
 func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 	why := refusal.Reason
 	callee := q.callees.FindAt(refusal.From, refusal.Callee)
 	switch {
 	case why == Gone && callee != nil:
 		q.setReason(q.block(callee, why), why)
-	case why == Gone && c.returns == 1: // no backoff: the owner's callee list is probably current by now
+	case why == Gone && c.returns == 1: // no backoff: the choosing router has probably learned that the callee left
 	case why == NotOwner:
 		q.notOwner = refusal.From
 	case why.LacksRoom() && callee != nil:
@@ -103,15 +108,15 @@ func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 		if c.returns > 1 && q.callees.Open() && !c.Request.Keyed(q.callees) {
 			q.blockEligible(c, why) // so that the payload is not sent to every callee and back
 		}
-	case why.LacksRoom() && refusal.Callee == 0 && q.blockEligible(c, why): // the owner found no room
+	case why.LacksRoom() && refusal.Callee == 0 && q.blockEligible(c, why): // the choosing router found all callees full
 	default:
 		q.ownerPause = q.m.now.Add(ownerPauseAfter(c, why))
 	}
 }
 
-// ownerPauseAfter returns the backoff after the procedure's owner has returned c. It is usually short, because differing
-// callee lists converge within milliseconds. For Unreachable it doubles with each attempt, because that state lasts much
-// longer, and each attempt sends all payloads there and back.
+// ownerPauseAfter returns the backoff after the router that chooses the callees has sent c back. It is usually short,
+// because differing callee lists converge within milliseconds. For Unreachable it doubles with each attempt, because that
+// state lasts much longer, and each attempt sends all payloads there and back.
 func ownerPauseAfter(c *Call, why Reason) time.Duration {
 	pause := max(minOwnerPause, c.Absent()/4)
 	if why == Unreachable {
@@ -121,8 +126,9 @@ func ownerPauseAfter(c *Call, why Reason) time.Duration {
 	return min(pause, maxOwnerPause)
 }
 
-// AwaitsOwner reports whether calls must not be sent to owner yet, because it has refused a call. After NotOwner, it polls
-// that router with recall messages, which carry no payload, until the router acts as the owner.
+// AwaitsOwner reports whether calls must not be sent yet to owner, the router that chooses the callees, because it has
+// refused a call. If it has denied having that role, AwaitsOwner polls it with messages without payload until it accepts the
+// role.
 func (q *Queue) AwaitsOwner(owner *registry.Member) bool {
 	m := q.m
 	if m.now.Before(q.ownerPause) {
@@ -136,9 +142,9 @@ func (q *Queue) AwaitsOwner(owner *registry.Member) bool {
 	return true
 }
 
-// bind makes c wait for the callee with stamp, whose connection was too full for it. At another callee, c could arrive
-// behind later calls of its caller. The callee may never read again, so all of a queue's calls are unbound OrderWait after
-// the last bind.
+// bind restricts c to the callee whose connection was too full for it; stamp identifies that callee's registration. At
+// another callee, c could arrive behind later calls of its caller. The callee may never read again, so all of a queue's
+// restrictions end OrderWait after the last bind.
 func (q *Queue) bind(c *Call, stamp uint64) {
 	if flaw.Is(flaw.NoBind) {
 		return
@@ -165,7 +171,7 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	var callee *registry.Entry
 	t := q.byStamp[c.boundTo]
 	switch {
-	case t == nil: // the callee was unblocked while the call was in the state Behind
+	case t == nil: // the queue stopped waiting for the callee while c waited for an earlier call
 		callee = q.callees.Find(func(e *registry.Entry) bool { return e.Stamp == c.boundTo })
 	case t.reason == Busy:
 		callee = t.callee
@@ -177,8 +183,8 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	return nil
 }
 
-// recallFrom starts a recall after the router from has returned a call. The queue then sends nothing until all its calls in
-// flight are delivered or returned.
+// recallFrom sends probes behind the calls in flight, after the router from has refused a call. The queue then sends nothing
+// until the answers show that those calls are delivered or back.
 func (q *Queue) recallFrom(from *registry.Member) {
 	q.needsRecall = false
 	q.markDirty()
@@ -187,14 +193,14 @@ func (q *Queue) recallFrom(from *registry.Member) {
 		paths = q.recall.pending
 	}
 	if slices.ContainsFunc(paths, func(p Path) bool { return p.To == from }) {
-		// A recall to that member is under way. Its answer arrives after every call that the member returns.
+		// A probe to that router is under way. Its answer arrives after every call that the router sends back.
 		return
 	}
 	q.recallOn(q.appendPaths(paths, from))
 }
 
-// recallFormerPath makes the queue wait for calls that may be in flight through an owning router that new calls bypass, so
-// that new calls cannot overtake them.
+// recallFormerPath makes the queue wait for calls that may still be in flight through the router that used to choose their
+// callees. New calls bypass that router, and could otherwise overtake them.
 func (q *Queue) recallFormerPath() {
 	if q.procedure == nil {
 		return
@@ -229,8 +235,8 @@ func (q *Queue) recallOn(paths []Path) {
 	}
 }
 
-// appendPaths appends the paths that calls in flight may be on. If no owner forwards the calls, some of the paths have a nil
-// Through; recallOn skips them.
+// appendPaths appends the paths that calls in flight may be on. If no intermediate router forwards the calls, some of the
+// paths have a nil Through; recallOn skips them.
 func (q *Queue) appendPaths(paths []Path, from *registry.Member) []Path {
 	paths = append(paths, Path{from, from})
 	if !q.callees.Open() {
@@ -247,21 +253,23 @@ func (q *Queue) appendPaths(paths []Path, from *registry.Member) []Path {
 	return paths
 }
 
-// recallThroughOwner recalls the calls in flight through the procedure's owner, before c waits for a credit. With the
-// credit, c goes directly to the callee, and the reserved place can cause an earlier call to be returned. Usually a returned
-// call has blocked the callee, and has already started a recall. But a call with a key, or a call that needs a credit, can
-// block a callee too.
+// recallThroughOwner makes the queue wait for the calls in flight through the router that chooses the callees, before
+// capacity is reserved for c. Otherwise c, which then goes directly to the callee, could take the capacity and cause an
+// earlier call to be refused. Usually a refusal has started this wait already. But a call with a selection key, or one that
+// has waited before, can wait for capacity without any refusal.
 func (q *Queue) recallThroughOwner(c *Call) {
 	if !q.needsRecall || !c.Request.DealtByOwner(q.callees) {
 		return
 	}
-	// If this router is the owner, its round-robin calls use the same link as calls with a credit, and need no recall.
+	// If this router chooses the callees itself, its round-robin calls use the same link as c will, so c cannot overtake
+	// them.
 	if q.callees.Selection == registry.ByKey || q.procedure.Slot.Owner.Load() != q.m.self {
 		q.recallFrom(q.m.self)
 	}
 }
 
-// recalling reports whether calls in flight may still be returned, and otherwise ends the recall.
+// recalling reports whether the queue must still wait for calls in flight that may be refused and sent back. If not, it ends
+// that wait.
 func (q *Queue) recalling() bool {
 	r := q.recall
 	if r == nil {

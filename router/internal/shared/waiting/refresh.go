@@ -24,7 +24,7 @@ type routingState struct {
 	// invalid is true if the next refresh must route all calls again.
 	invalid bool
 	// changedAt is the time of the first Machine.CalleesChanged since the last refresh, or zero. It forces a refresh,
-	// because a callee's registry.Standing can change without a new list, as in a WampService.
+	// because a callee's status, such as drained or unreachable, can change without a new callee list, as in a WampService.
 	changedAt time.Time
 	// reachableSince is the time since which some callee has been reachable. It is zero if none is.
 	reachableSince time.Time
@@ -118,7 +118,7 @@ func (q *Queue) refresh() {
 }
 
 func (q *Queue) hashAvailability(p *registry.Procedure, list *registry.CalleeList) uint64 {
-	const prime = 1099511628211 // of FNV
+	const prime = 1099511628211 // the 64-bit prime of the FNV hash
 	var hash uint64
 	add := func(fact bool) {
 		hash *= prime
@@ -141,8 +141,8 @@ func (q *Queue) hashAvailability(p *registry.Procedure, list *registry.CalleeLis
 	return hash
 }
 
-// revalidate routes those calls again that may wait for other callees now. A backlog for which any
-// callee will do stays where it is, and so does one whose only callee is still the same.
+// revalidate reroutes the calls whose eligible callees may have changed. It leaves calls alone if any callee may receive
+// them, or if their only callee is still the same.
 func (q *Queue) revalidate() {
 	q.rerouteSet(&q.behind)
 	for _, t := range q.blocked {
@@ -155,7 +155,8 @@ func (q *Queue) revalidate() {
 	q.revalidateShared()
 }
 
-// revalidateShared reroutes the lanes of q.shared that can no longer wait for just any callee.
+// revalidateShared checks the calls that wait for the first of several callees to have capacity, and reroutes those that may
+// no longer do so.
 func (q *Queue) revalidateShared() {
 	for _, l := range slices.Clone(q.shared) {
 		if !q.stillShared(l) {
@@ -164,8 +165,9 @@ func (q *Queue) revalidateShared() {
 	}
 }
 
-// stillWaitsFor reports whether t is still the only callee that may receive the calls of l. It returns false for random and
-// roundrobin. There each call's key or Call.boundTo selects the callee, so checking the lane's first call is not enough.
+// stillWaitsFor reports whether t is still the only callee that may receive the calls of the sub-queue l. It returns false
+// for random and roundrobin. There each call is tied to its callee separately, for example by its key, so checking the first
+// call is not enough.
 func (q *Queue) stillWaitsFor(l *lane, t *blockedCallee) bool {
 	if q.callees.Open() || l.first().Request.SoleCallee(q.callees) != t.callee {
 		return false
@@ -173,7 +175,8 @@ func (q *Queue) stillWaitsFor(l *lane, t *blockedCallee) bool {
 	return t.backlog || t.reason != Paused && !q.m.router.Paused(q.procedure, q.callees, t.callee)
 }
 
-// stillShared reports whether l can stay in q.shared, waiting for any eligible callee. It requests credits for new callees.
+// stillShared reports whether the calls in l can keep waiting for the first eligible callee to have capacity. It requests
+// capacity from new callees.
 func (q *Queue) stillShared(l *lane) bool {
 	c := l.first()
 	if c.chain != (chainKey{}) {
@@ -185,8 +188,8 @@ func (q *Queue) stillShared(l *lane) bool {
 	return q.blockEligibleForClass(c, l.class, Limit)
 }
 
-// updateReachable records whether any callee is reachable. When the last callee is gone, it deducts the time that calls have
-// waited for the procedure's owner meanwhile, so that this time does not use up their hold.
+// updateReachable records whether any callee is reachable. When the last callee is gone, it deducts the time that unrouted
+// calls have waited while one was reachable. That time must not count toward their limit for waiting without a callee.
 func (q *Queue) updateReachable() {
 	served := slices.ContainsFunc(q.members, func(m *registry.Member) bool { return m.Up.Load() })
 	switch {
@@ -202,7 +205,7 @@ func (q *Queue) updateReachable() {
 	}
 }
 
-// reachableFor returns for how long a call has been in its lane while a callee could be reached.
+// reachableFor returns for how long c has been in its current state while a callee could be reached.
 func (q *Queue) reachableFor(c *Call) time.Duration {
 	if q.reachableSince.IsZero() {
 		return 0

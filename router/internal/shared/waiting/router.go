@@ -32,13 +32,14 @@ type Router interface {
 	// LastSent returns a number that is larger than that of every call in flight, and smaller than that
 	// of every call that is sent from now on.
 	LastSent() uint64
-	// Recall sends a recall message along path, behind the calls with numbers up to last. It returns false if there is no
-	// link. The answer is passed to Machine.Recalled.
+	// Recall sends a probe along path, behind the calls with numbers up to last. Its answer, which is passed to
+	// Machine.Recalled, shows that those calls were delivered or sent back. Recall returns false if there is no link.
 	Recall(procedure wamp.ID, path Path, last uint64) bool
-	// TakeFormerOwner returns and forgets an owner that may still be forwarding calls of p, although new calls bypass it. It
-	// returns nil if there is none.
+	// TakeFormerOwner returns and forgets a router that used to choose the callees of p, and may still be forwarding calls
+	// although new calls bypass it. It returns nil if there is none.
 	TakeFormerOwner(p *registry.Procedure) *registry.Member
-	// LiftBars makes this router stop refusing its own calls of procedure with numbers greater than last; see Bars.
+	// LiftBars makes this router accept its own calls of procedure again, if their numbers are greater than last. It has
+	// been refusing them so that they do not overtake a refused call.
 	LiftBars(procedure wamp.ID, last uint64)
 }
 
@@ -81,7 +82,8 @@ type Selector interface {
 	Keyed(list *registry.CalleeList) bool
 	// KeyPrefers reports whether the hash weight of the call's key is at least as high for callee as for other.
 	KeyPrefers(callee, other *registry.Entry) bool
-	// DealtByOwner reports whether the owner of the procedure chooses the callee.
+	// DealtByOwner reports whether the call's callee is chosen by the one router that owns the procedure, instead of by each
+	// caller's router.
 	DealtByOwner(list *registry.CalleeList) bool
 	// SoleCallee returns the only callee that may receive the call, or nil if the invocation policy allows several.
 	SoleCallee(list *registry.CalleeList) *registry.Entry

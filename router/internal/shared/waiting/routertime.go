@@ -8,11 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 )
 
-// This file implements queue.share: Time (see usage.go) for the routers of an Arbiter. Each router gets one share per flow,
-// and divides its time among its flows itself. A router is charged for a place from the moment the credit is granted.
+// This file shares the time of one callee among the routers whose calls wait for it, if queue.share is Time; see usage.go.
+// Each router gets one share per waiting group of callers, and divides its time among its groups itself. A router is charged
+// for a call from the moment it is allowed to send it.
 
-// routerUsageTable holds an account for each router that waits for a callee, has calls running there, or has used more than
-// its share of the callee's time.
+// routerUsageTable records how long each router's calls have occupied one callee. It covers the routers that wait for the
+// callee, have calls running there, or have used more than their share of its time.
 type routerUsageTable[R comparable] struct {
 	usageTable
 	accounts []*routerAccount[R]
@@ -21,16 +22,17 @@ type routerUsageTable[R comparable] struct {
 type routerAccount[R comparable] struct {
 	account
 	from R
-	// phase is a random fraction of one call's duration, which is added to the used time of a router that begins to wait;
-	// weights.go explains why. It is applied, and reset to 0, once the duration of a call is known.
+	// phase is a random fraction of one call's duration, by which a router that begins to wait is set back, so that the
+	// callees of a pool do not all serve the same router at once. It is applied, and reset to 0, once the duration of a call
+	// is known.
 	phase float64
 }
 
 // CountCalls turns off sharing by time, so that the arbiter shares the callee by number of calls. That is the default.
 func (a *Arbiter[R]) CountCalls() { a.usage = nil }
 
-// ShareTime turns on sharing by time, and charges the routers for their usage until now. It must be called after each credit
-// request and after the end of each call, before Grant.
+// ShareTime makes the routers share the callee by running time, and charges them for their usage until now. It must be
+// called after each Ask and after the end of each call, before Grant.
 func (a *Arbiter[R]) ShareTime(usageOf func(R) contract.Usage, now time.Time) {
 	if a.usage == nil {
 		a.usage = &routerUsageTable[R]{}
@@ -75,11 +77,12 @@ func (l *routerUsageTable[R]) accountOf(from R) *routerAccount[R] {
 	return added
 }
 
-// precedesByTime reports whether a.claims[i] gets the callee's next free place before a.claims[j]. free is the number of
-// places to distribute, and parts holds how many of them each claim has received already.
+// precedesByTime reports whether the router of a.claims[i] may send its next call before that of a.claims[j], when they
+// share the callee by time. free is the capacity to distribute, in calls, and parts holds how much of it each router has
+// received already.
 //
-// Routers have different weights, so each router's places are compared with its quota, which is its weighted share of all
-// places. Used time decides among the routers that are less than one place below their quota.
+// Routers have different weights, so each router's number of calls is compared with its quota, which is its weighted share
+// of the callee's capacity. Used time decides among the routers that are less than one call below their quota.
 func (a *Arbiter[R]) precedesByTime(i, j, free int, parts []int) bool {
 	places := free
 	weight := 0
@@ -104,8 +107,8 @@ func (a *Arbiter[R]) precedesByTime(i, j, free int, parts []int) bool {
 	return cmp.Or(cmp.Compare(classI, classJ), cmp.Compare(levelI, levelJ)) < 0
 }
 
-// chargeTime adds the places that a new credit reserves to the account of the claim's router. So the router pays for them
-// from now on, although its calls have yet to arrive.
+// chargeTime counts the calls that the router of c was just allowed to send as running. So they add to the router's used
+// time from now on, although they have yet to arrive.
 func (a *Arbiter[R]) chargeTime(c *claim[R]) {
 	c.account.places += c.reserved
 	a.usage.serve(&c.account.account)

@@ -6,19 +6,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/callsettings"
 )
 
-// With spec.queue, a call is refused when it has waited too long at a concurrency limit. Other waits are not timed. A lane's
-// reason for waiting can change without a visit to its calls, as in the pause of a handover. So each lane has a stopwatch
-// that runs while its callees are at their limit, and each call stores the stopwatch reading at which it is refused.
+// With spec.queue, a call is refused when it has waited too long at a concurrency limit. Other waits are not timed. A
+// sub-queue's reason for waiting can change without a visit to its calls, as in the pause of a handover. So each sub-queue
+// has a stopwatch that runs while its callees are at their limit, and each call stores the stopwatch reading at which it is
+// refused.
 //
-// A queue may only have guessed why a callee is blocked, and no call should be refused while a callee is idle. So the credit
-// request asks the arbiter for the callee's Occupancy, and refusals wait for the answer.
+// A queue may only have guessed why a callee accepts no calls, and no call should be refused while a callee is idle. So the
+// queue asks the callee's router whether the callee is at its limit, and refusals wait for the answer.
 
-// answerWait is how long a queue timeout is postponed until the arbiter confirms that the callee is full. An arbiter of
-// 0.7.0 never reports an Occupancy, so blockedCallee.reason decides after this time.
+// answerWait is how long a queue timeout is postponed at most, until the callee's router confirms that the callee is full. A
+// router of version 0.7.0 never confirms that, so the queue's own assumption decides after this time.
 const answerWait = 250 * time.Millisecond
 
-// Occupancy says whether calls wait because of a callee's concurrency limit. It is 0 in a credit request that does not ask
-// for it, and in a credit that does not report it. The values are part of the protocol.
+// Occupancy says whether calls wait because of a callee's concurrency limit. It is 0 in a message that neither asks for it
+// nor reports it. The values are part of the protocol between routers.
 type Occupancy uint8
 
 const (
@@ -33,9 +34,10 @@ const (
 // queueTimeout tracks how long one call may still wait at a concurrency limit before it is refused.
 type queueTimeout struct {
 	call *Call
-	// allowed is the call's maximum wait, and used is the part of it that the call has spent in earlier lanes.
+	// allowed is the call's maximum wait, and used is the part of it that the call has spent in earlier sub-queues.
 	allowed, used time.Duration
-	// watch is nil unless this wait is watch.waits[index]. The call is refused when the stopwatch's reading reaches ends.
+	// watch is the stopwatch that times this wait, and lists it at watch.waits[index]. It is nil while the timeout is
+	// suspended. The call is refused when the stopwatch's reading reaches ends.
 	watch *stopwatch
 	ends  time.Duration
 	index int
@@ -69,8 +71,8 @@ func (s *stopwatch) read(now time.Time) time.Duration {
 	return s.elapsed + now.Sub(s.started)
 }
 
-// limitCounts counts the blocked callees that seem to be at their concurrency limit, and those whose occupancy is
-// Unconfirmed.
+// limitCounts counts, among the callees that calls wait for, those that seem to be at their concurrency limit, and those
+// whose routers have not confirmed whether they are.
 type limitCounts struct {
 	atLimit, unconfirmed int
 }
@@ -115,7 +117,7 @@ func (q *Queue) beginWait(w *queueTimeout, allowed time.Duration) {
 	q.retime(l)
 }
 
-// endWait suspends the queue timeout of a call that is about to leave its lane.
+// endWait suspends the queue timeout of a call that is about to leave its sub-queue.
 func (q *Queue) endWait(w *queueTimeout) {
 	if w.watch == nil {
 		return
@@ -139,8 +141,8 @@ func (c *Call) Deadline() (time.Time, bool) {
 	return w.watch.started.Add(w.ends - w.watch.elapsed), true
 }
 
-// limitsOf counts how many of the callees that l waits for seem to be at their concurrency limit, and how many are
-// unconfirmed.
+// limitsOf counts the callees that the calls in l wait for: those that seem to be at their concurrency limit, and those
+// whose routers have not confirmed whether they are.
 func (q *Queue) limitsOf(l *lane) (limits limitCounts) {
 	switch {
 	case l.state != ForRoom:
@@ -185,7 +187,8 @@ func (q *Queue) assignLane(l *lane, t *blockedCallee) {
 	}
 }
 
-// updateBlocked sets the reason and occupancy of t, and starts or stops the stopwatches of the lanes that wait for it.
+// updateBlocked records why the callee t accepts no calls, and whether it is at its concurrency limit. It starts or stops
+// the queue timeouts of the calls that wait for t.
 func (q *Queue) updateBlocked(t *blockedCallee, why Reason, occupancy Occupancy) {
 	if q.policy != nil {
 		q.policy.count(t, -1)
@@ -204,7 +207,8 @@ func (q *Queue) updateBlocked(t *blockedCallee, why Reason, occupancy Occupancy)
 	}
 }
 
-// occupancyAfter returns the occupancy to assume for the callee when its reason changes to why.
+// occupancyAfter returns whether to assume that the callee is at its concurrency limit, once its reason for accepting no
+// calls changes to why.
 func (t *blockedCallee) occupancyAfter(why Reason) Occupancy {
 	switch {
 	case why == Paused || why == Gone:

@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// With queue.share: Time, competitors get equal time in the places of a callee's concurrency limit. Competitors are the
-// flows of a queue (flowtime.go), the routers of an Arbiter (routertime.go) and the procedures of an InstanceArbiter
-// (instancetime.go). The duration of a call is not known in advance, so a free place is assigned by two rules:
+// If queue.share is Time, competitors get equal time in the places of a callee's concurrency limit; each running call holds
+// one place. Competitors are the groups of callers in a queue (flowtime.go), the routers that wait for a callee
+// (routertime.go), or the procedures of a session (instancetime.go). The duration of a call is not known in advance, so a
+// free place is assigned by two rules:
 //
 //  1. It goes to the competitor that holds the fewest places. That alone shares many places evenly. Going by past time alone
 //     would give all places to one competitor until it has caught up, and then all to the next.
@@ -19,44 +20,47 @@ import (
 // caller with one slow call at a time would never pay. The others catch up with each of their calls, so no competitor
 // starves.
 
-// usageTable is the state that competing accounts share under queue.share: Time. startLevel and floor are lower bounds for
-// account.used, and never decrease.
+// usageTable is the common state of the groups of callers, routers or procedures that compete for callee time if queue.share
+// is Time. startLevel and floor are lower bounds for a competitor's used time, and never decrease.
 type usageTable struct {
-	// startLevel is the minimum to which account.used is raised when an account begins to wait.
+	// startLevel is the minimum to which a competitor's used callee time is raised when it begins to wait, so that it cannot
+	// save up time while idle.
 	startLevel float64
-	// floor is the minimum to which account.used is raised when an account is served. It trails each served account by one
-	// call. So a waiting competitor that cannot use its share, for example at its own concurrency limit, cannot save up
-	// time.
+	// floor is the minimum to which a competitor's used callee time is raised when it is served. It trails each served
+	// competitor by one call. So a waiting competitor that cannot use its share, for example at its own concurrency limit,
+	// cannot save up time.
 	floor float64
-	// weight is the sum of the weights of the active accounts.
+	// weight is the sum of the relative shares of all competitors that have waiting or running calls.
 	weight int
 }
 
-// currentUsage says how many places in a concurrency limit a flow, router or procedure holds, and whether it waits for more.
+// currentUsage says how many running or reserved calls a group of callers, a router or a procedure has, and whether further
+// calls wait.
 type currentUsage struct {
 	places int
-	// weight is the competitor's relative share of the callees' time. It is at least 1 while the competitor waits or holds
-	// places.
+	// weight is the relative share of the callees' time. It is at least 1 while there are waiting, reserved or running
+	// calls.
 	weight int
 	waits  bool
 }
 
 func (s currentUsage) active() bool { return s.waits || s.places > 0 }
 
-// account records how long one flow, router or procedure has occupied places in a concurrency limit.
+// account records how long the calls of one group of callers, one router or one procedure have occupied the callees.
 type account struct {
 	currentUsage
-	// used is the number of seconds for which the account has held places until the time at, divided by its weight. It can
-	// also be raised to usageTable.startLevel or usageTable.floor.
+	// used is the total number of seconds for which the calls have occupied callees until the time at, divided by weight. It
+	// can also be raised to the lower bounds in usageTable, so that unused time is not saved up.
 	used float64
 	at   time.Time
-	// usedWhenServed is the value of used when the account was last served.
+	// usedWhenServed is the used callee time as of the last permission to send a call.
 	usedWhenServed float64
-	// served is how many times the account has been granted places.
+	// served is how many times this group of callers, router or procedure has been allowed to send calls.
 	served int
 }
 
-// usedAt extrapolates used to the time now, assuming that the account's places and weight have not changed.
+// usedAt extrapolates the used callee time to now, assuming that the number of running calls and the weight have not
+// changed.
 func (a *account) usedAt(now time.Time) float64 {
 	if a.places == 0 {
 		return a.used
@@ -64,8 +68,8 @@ func (a *account) usedAt(now time.Time) float64 {
 	return a.used + now.Sub(a.at).Seconds()*float64(a.places)/float64(a.weight)
 }
 
-// compare orders accounts of equal weight by the number of places held, and then by used time. The passing of time does not
-// change the result.
+// compare orders two competitors of equal weight by their number of running or reserved calls, and then by used callee time.
+// The passing of time does not change the result.
 func (a *account) compare(other *account) int {
 	if a.places != other.places {
 		return cmp.Compare(a.places, other.places)
@@ -78,11 +82,12 @@ func (a *account) compare(other *account) int {
 	return cmp.Compare(a.usedAt(latest), other.usedAt(latest))
 }
 
-// update charges a for the time until now, and then sets its current usage to next.
+// update adds the time that the calls of a have run since the last update, and then sets its current usage to next.
 func (l *usageTable) update(a *account, next currentUsage, now time.Time) {
 	used := a.usedAt(now)
 	if a.served == 1 && used > a.used {
-		// Otherwise competitors that make one call each would all begin at the same level, and overtake the others forever.
+		// A newcomer's first call raises the used time with which later newcomers begin. Otherwise competitors that make one
+		// call each would all begin with the same used time, and overtake the others forever.
 		l.startLevel += (used - a.used) * float64(a.weight) / float64(l.weight)
 	}
 	a.used = used
@@ -99,7 +104,8 @@ func (l *usageTable) update(a *account, next currentUsage, now time.Time) {
 	}
 }
 
-// serve records that a has been granted a place. update must have been called for a just before.
+// serve records that the competitor a was allowed to send a call, and raises the table's lower bounds for used time. update
+// must have been called for a just before.
 func (l *usageTable) serve(a *account) {
 	a.used = max(a.used, l.floor)
 	l.floor = max(l.floor, a.usedWhenServed)
@@ -108,5 +114,6 @@ func (l *usageTable) serve(a *account) {
 	a.served++
 }
 
-// isSettled reports whether a can be deleted: it is idle, and a new account would begin with the same used time.
+// isSettled reports whether the usage record a can be deleted: it has no waiting or running calls, and a new record would
+// begin with at least as much used time.
 func (l *usageTable) isSettled(a *account) bool { return !a.active() && a.used <= l.startLevel }

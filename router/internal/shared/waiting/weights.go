@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// With queue.fairness, an arbiter divides its callee among the routers in proportion to their flows, by stride
-// scheduling (Waldspurger and Weihl, 1995). Time is counted in rounds, in each of which every flow has one turn. Each
-// claim has the round at which its next call is due, and a place goes to the claim that is due first.
+// With queue.fairness, a callee's capacity is divided among the routers in proportion to their waiting groups of callers, by
+// stride scheduling (Waldspurger and Weihl, 1995). Virtual time is counted in rounds, in each of which every group has one
+// turn. Each router's next call is due at some virtual time, and free capacity goes to the router that is due first.
 //
-// A new claim begins at a random point of its stride. Otherwise all arbiters of a large pool would serve the same
-// router at the same time, and a router with few flows would get nothing for the duration of many calls.
+// A router that begins to wait starts at a random point of its stride. Otherwise all callees of a large pool would serve the
+// same router at the same time, and a router with few groups would get nothing for the duration of many calls.
 
 // phases is the number of distinct random offsets at which a newly waiting router can begin in stride scheduling.
 const phases = 1 << 16
 
-// stride returns the virtual time by which one call advances the claim: 1 divided by the router's number of flows. A router
-// of 0.7.0 reports no flows, and is treated as one flow.
+// stride returns the virtual time by which one call postpones the router's next turn: 1 divided by its number of waiting
+// groups of callers. A router of version 0.7.0 reports no groups, and is treated as having one.
 func (c *claim[R]) stride() float64 { return 1 / float64(max(1, c.Flows)) }
 
 // sharesByFlows reports whether routers are served in proportion to their number of waiting fairness groups, and not by the
@@ -25,8 +25,8 @@ func (a *Arbiter[R]) sharesByFlows() bool {
 	return slices.ContainsFunc(a.claims, func(c *claim[R]) bool { return c.Flows > 0 })
 }
 
-// setDue sets the virtual time at which the next call of the new claim c is due. previous is the claim that c replaces, or
-// nil.
+// setDue sets the virtual time at which a router's next call is due in stride scheduling. c is the router's new request to
+// send calls, and previous is the request that c replaces, or nil.
 func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
 	strides := 0.0
 	switch {
@@ -38,10 +38,11 @@ func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
 	c.due = a.round + strides*c.stride()
 }
 
-// share divides the callee's free places among the waiting routers, and returns the number for each entry of a.claims.
+// share divides free, the number of further calls that the callee accepts, among the waiting routers. It returns each
+// router's part, in the order of a.claims.
 //
-// A router whose last permission to send is still in transit gets a part too, which stays free until the router reports
-// back. Otherwise short calls would go to the nearest router, whatever its weight.
+// A router that has not yet reported back after its last permission to send gets a part too, which stays free until it does.
+// Otherwise short calls would go to the nearest router, whatever its weight.
 func (a *Arbiter[R]) share(free int, now time.Time) []int {
 	parts := make([]int, len(a.claims))
 	due := func(i int) float64 { return a.claims[i].due + float64(parts[i])*a.claims[i].stride() }

@@ -10,14 +10,14 @@ import (
 )
 
 // An addressed call names the session of its callee (package addressed). The caller's router looks that callee up, and sends
-// the call to it directly. So the call bypasses the procedure's owner, does not advance a rotation, and does not count
-// toward the shares of spec.traffic. In a queue it behaves like a call with a key and whenBusy: Wait, so it waits for that
-// callee alone.
+// the call to it directly. So no other router chooses a callee, the round-robin order does not advance, and the call does
+// not count toward the shares of spec.traffic. In a queue it waits for that callee alone, like a call with a key when
+// whenBusy is Wait.
 //
 // An addressed call waits only while its callee is busy. It is refused in every case in which an ordinary call would wait
 // for a callee to register, or would go to another callee.
 
-// Addressees returns the callees that a call of uri can be addressed to. See cluster.Realm.Addressees.
+// Addressees returns the callees of uri that a caller can select by their session IDs. See cluster.Realm.Addressees.
 func (x *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
 	if x.table.InMinority.Load() {
 		return nil, x.table.MinorityError(fmt.Sprintf("the callees of %q cannot be listed", uri))
@@ -33,7 +33,7 @@ func (x *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
 	callees := make([]addressed.Callee, 0, len(v.Entries))
 	for i := range v.Entries {
 		e := &v.Entries[i]
-		session, listed := x.table.Sessions.Get(e.Session) // a callee of spec.http has no listed session
+		session, listed := x.table.Sessions.Get(e.Session) // an HTTP backend (spec.http) is not in the session table
 		if listed && !e.Left() {
 			instance, _ := session.Instance()
 			callees = append(callees, addressed.Callee{Session: e.Session, Instance: instance.Name})
@@ -49,7 +49,8 @@ func notAPool(uri string, v *registry.CalleeList) string {
 // isAddressed reports whether the call names its callee.
 func (r *routing) isAddressed() bool { return r.flags&Addressed != 0 }
 
-// addressee returns the callee in v that the addressed call r names, or nil. It considers the same callees as Addressees.
+// addressee returns the callee in v whose session the call r names as its target, or nil. It ignores HTTP backends and
+// callees that have left.
 func (x *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
 	id := r.dealerCall().Addressee()
 	session, listed := x.table.Sessions.Get(id)
@@ -63,7 +64,8 @@ func (x *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
 	return e
 }
 
-// refuseAddressed fails the addressed call r if its callee must not or cannot get it, and reports whether it did.
+// refuseAddressed fails r, a call that names its callee, if that callee must not or cannot get it. It reports whether it
+// failed the call.
 func (x *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
 	e := x.addressee(v, r)
 	switch {
@@ -120,7 +122,8 @@ func (x *Router) offerToAddressee(p *registry.Procedure, v *registry.CalleeList,
 	return x.sendToCallee(p, e, r)
 }
 
-// failAddressee fails an addressed call. fact completes the error message after "the session …, which".
+// failAddressee fails a call because the callee that it names is not available. fact completes the error message after "the
+// session …, which".
 func (r *routing) failAddressee(fact string) {
 	r.fail(wamp.ErrNoAvailableCallee, fmt.Sprintf("%q was called at the session %d, which %s", r.uri, r.dealerCall().Addressee(), fact))
 }

@@ -23,11 +23,13 @@ type calleeKey struct {
 // arbiters holds a waiting.Arbiter for each local callee for which calls are waiting. An arbiter divides the callee's
 // capacity among the callers' routers.
 type arbiters struct {
-	// byKey indexes the arbiters in all, and count is their number. While count is 0, calls skip the lookup.
+	// byKey maps a local callee's registration to the state that divides its capacity among the waiting routers. count is
+	// the number of entries. While it is 0, calls skip the lookup.
 	byKey registry.Shards[calleeKey, *arbiter]
 	count atomic.Int64
 
-	// mu is held to add and remove arbiters. A poll is scheduled while all is not empty.
+	// mu is held to add and remove entries of all and byKey. A periodic check for free capacity is scheduled while all is
+	// not empty.
 	mu  sync.Mutex
 	all []*arbiter
 
@@ -43,10 +45,11 @@ type arbiter struct {
 	// to send waiting calls until the callee reports free capacity, or until the next periodic check (pollArbiters).
 	backingOff bool
 	removed    bool
-	// instance is the instanceConcurrency limit that this registration shares with others. It is nil without such a limit,
-	// and once the arbiter is removed.
+	// instance is the state of the instanceConcurrency limit that this registration shares with others of its session. It is
+	// nil without such a limit, and once removed is true.
 	instance *instance
-	// sharesTime is true if the procedure declared queue.share: Time when roomAt last ran.
+	// sharesTime is true if the procedure's queue.share was Time at the last check of the callee's capacity. The callee is
+	// then shared by running time instead of by number of calls.
 	sharesTime bool
 	// chargedCalls is the number of open calls whose running time counts toward the procedure's share of
 	// instanceConcurrency.
@@ -118,8 +121,8 @@ func (x *Router) pollArbiters() {
 	}
 }
 
-// roomAt returns how many more calls a's callee accepts now, or 0 and the reason. It also refreshes a.instance and a's usage
-// accounting. a.mu must be held.
+// roomAt returns how many more calls a's callee accepts now, or 0 and the reason. It also updates which instanceConcurrency
+// limit applies, and how much of the callee's time each router has used. a.mu must be held.
 func (x *Router) roomAt(a *arbiter) (int, waiting.Reason) {
 	p, ok := x.table.Procedures.Get(a.key.procedure)
 	if !ok {
@@ -151,7 +154,8 @@ func (x *Router) roomAt(a *arbiter) (int, waiting.Reason) {
 func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	v := p.Callees()
 	switch {
-	// Callbacks during a handover skip the capacity reservation, because none is granted for a paused callee.
+	// A callee in a handover may still get calls on which its open calls depend. These need no reserved capacity, because
+	// none is granted for a paused callee.
 	case v.Guarded && takesCallbacks(v, e):
 		return x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	case x.paused(p, v, e):
@@ -170,7 +174,7 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 	if a.instance != nil {
 		room, lacks = a.instance.lock(a, room, lacks)
 		defer a.instance.unlock(x, a, lacks)
-		// Any free place in the instance's concurrency limit is reserved for another procedure.
+		// The callee is at a concurrency limit, or its session's free capacity is reserved for other procedures.
 		if lacks == waiting.Limit {
 			return lacks
 		}
@@ -187,8 +191,8 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 	return why
 }
 
-// sendCreditRequest asks the router at for capacity at its callee key. If that router is this one, it returns the credit
-// directly.
+// sendCreditRequest asks the router at for permission to send waiting calls to the callee that key identifies. If at is this
+// router, it returns the answer directly, and otherwise the zero value.
 func (x *Router) sendCreditRequest(via *backlog.Via, at *registry.Member, key calleeKey, t waiting.CreditRequest) waiting.Credit {
 	if at == x.self {
 		return x.askArbiter(via, key, at, t)
@@ -206,8 +210,8 @@ func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Memb
 	return x.grant(via, a)
 }
 
-// grant divides the free capacity of a's callee among the waiting routers, and sends them their credits. It returns this
-// router's own credit, which may be zero. a.mu must be held.
+// grant divides the free capacity of a's callee among the waiting routers, and tells each how many calls it may send. It
+// returns this router's own share, which may be zero. a.mu must be held.
 func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
 	if a.instance == nil && !a.Charges() && (a.Empty() || a.backingOff) {
 		return own
@@ -242,8 +246,8 @@ func (x *Router) regrant(via *backlog.Via, a *arbiter) {
 	x.useCredit(via, x.self, a.key, own)
 }
 
-// onCreditRequest handles another router's request for capacity at a local callee. The arbiter may then grant a credit to
-// this router too.
+// onCreditRequest handles another router's request to send waiting calls to a local callee. The callee's free capacity is
+// divided anew, which may also let this router's own waiting calls through.
 func (x *Router) onCreditRequest(via *backlog.Via, from *registry.Member, request wire.CreditRequest) {
 	key := calleeKey{request.Procedure.ID, request.Callee}
 	own := x.askArbiter(via, key, from, request.Request)
@@ -261,7 +265,8 @@ func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKe
 		return
 	}
 	name, ok := x.table.KeyOf(key.procedure)
-	if !ok { // no queue exists, since a queue would keep the id reserved
+	// A procedure with an unknown ID has no queue, since a queue would keep the ID reserved.
+	if !ok {
 		x.sendCreditRequest(via, from, key, waiting.CreditRequest{})
 		return
 	}

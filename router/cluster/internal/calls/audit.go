@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A cancellation can be lost when a link breaks or an owner fails, and a router that has crashed sends none. So the callee's
-// router audits its open invocations: it asks the callers' routers which of these calls have ended.
+// A cancellation can be lost when a link breaks or a forwarding router fails, and a router that has crashed sends none. So
+// the callee's router audits its open invocations: it asks the callers' routers which of these calls have ended.
 
 // AuditInterval is the interval at which a router checks its open invocations for lost cancellations. It asks the caller's
 // router about each call that was open in two consecutive checks.

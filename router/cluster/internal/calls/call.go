@@ -63,8 +63,7 @@ func (w *memoryWait) noteAbsence(absent bool, now time.Time) time.Duration {
 }
 
 // attempt chooses a callee for a local caller's call, and sends the call to it. It returns the zero Verdict if the call was
-// sent or has failed, and otherwise why it must wait. Every local call is sent through attempt, whether or not it has
-// waited.
+// sent or has failed, and otherwise why it must wait. It is used both for new calls and for calls that have waited.
 func (x *Router) attempt(r *routing) waiting.Verdict {
 	p := x.resolve(r)
 	v := registry.NoCallees
@@ -109,15 +108,16 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 	return verdict
 }
 
-// withoutCallee holds, fails or forwards to the owner a call for which this router knows no callee. It returns why the call
-// must wait, or 0.
+// withoutCallee handles a call for which this router knows no callee. It lets the call wait for a registration, fails it, or
+// forwards it to the router responsible for the procedure. It returns why the call must wait, or 0.
 func (x *Router) withoutCallee(r *routing) waiting.Reason {
 	if x.mayHold(r) {
 		return waiting.NoCallee
 	}
 	p, ok := x.table.Find(r.called())
 	if ok {
-		// If all callees are drained or are standbys of a service, fail at once: the owner knows no other callee.
+		// If all callees are drained or are standbys of a service, fail at once. The router responsible for the procedure
+		// knows no other callee.
 		v := p.Callees()
 		if len(v.Entries) > 0 && !v.Served() {
 			x.failNoProcedure(r)
@@ -126,8 +126,8 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 	}
 	q := r.queue()
 	if q != nil && q.UsesHold() && r.wait.HoldUsed() >= waiting.OrderWait && !x.table.InMinority.Load() {
-		// Do not ask the owner: any registration would have arrived here by now, and the call could be lost if the owner
-		// fails.
+		// Do not ask the router responsible for the procedure. Any registration would have arrived here by now, and the call
+		// could be lost if that router fails.
 		x.failNoProcedure(r)
 		return 0
 	}
@@ -143,7 +143,7 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 			x.refuseInMinority(r)
 			return 0
 		}
-		return waiting.NotOwner // a new owner will be elected soon
+		return waiting.NotOwner // another router will take over the procedure soon
 	}
 	q := r.queue()
 	if owner.Full() || q != nil && q.AwaitsOwner(owner) {
@@ -175,8 +175,9 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 	return 0
 }
 
-// askOwner forwards a call for which this router knows no callee to the procedure's owner. The owner may already know a
-// registration that another router confirmed a moment ago.
+// askOwner forwards a call for which this router knows no callee to the router responsible for the procedure, which may
+// already know of a very recent registration. If this router is responsible and still finds no callee, the call fails. The
+// result is why the call must wait, or 0.
 func (x *Router) askOwner(r *routing) waiting.Reason {
 	s := &x.table.Slots[registry.SlotOf(r.procedure)]
 	if x.OwnedEpoch(s) == 0 {

@@ -23,9 +23,8 @@ func (x *Router) Cancel(call uint64, i *Interruption) {
 	}
 }
 
-// cancelAt sends the cancellation on the path of the call, through the owner that forwarded it if
-// there is one, so that it does not overtake the call. It reports false if the call is not on
-// another router.
+// cancelAt cancels a call that is at another router, and returns false if it is not at one. The cancellation follows the
+// call through any router that forwarded it, so that it does not overtake the call.
 func (x *Router) cancelAt(call uint64, i *Interruption) bool {
 	var c openCall
 	var ok bool
@@ -49,7 +48,7 @@ func (x *Router) cancelAt(call uint64, i *Interruption) bool {
 	}
 	cancel := x.cancellation(call, c.procedure, c.at, i)
 	peer.Send(c.forwarder, nil, cancel)
-	peer.Send(c.at, nil, cancel) // the owner may be gone by now
+	peer.Send(c.at, nil, cancel) // also directly, since the forwarding router may be gone
 	return true
 }
 
@@ -69,8 +68,9 @@ func (x *Router) cancellation(call uint64, procedure wamp.ID, at *registry.Membe
 	return cancel
 }
 
-// onCancel interrupts the callee if it is local. A router that has forwarded calls as their procedure's owner does not store
-// which callees got them. So it forwards the cancellation to all routers that may have the call, unless the frame names one.
+// onCancel handles a cancellation from another router, and interrupts the callee if it is local. A router that chooses
+// callees for other routers does not store its choices. So it forwards the cancellation to all routers that may have the
+// call, unless the frame names one.
 func (x *Router) onCancel(via *backlog.Via, from *registry.Member, cancel wire.Cancel) {
 	origin := x.table.Member(cancel.Origin)
 	if origin == nil {

@@ -11,8 +11,8 @@ import (
 // The methods in this file verify the invariants that are documented at the fields of Router and its parts. They are not
 // safe for concurrent use, so only the simulation calls them. waiting.Machine.Check covers the queues.
 
-// CheckStep verifies the state of the calls in flight, and the counters and indexes of queues and arbiters. It may be called
-// while a realm's queues are locked.
+// CheckStep verifies the state of the calls in flight, and the counters and indexes of the queues and of the local callees
+// for which calls wait. It may be called while a realm's queues are locked.
 func (x *Router) CheckStep() error {
 	queues := 0
 	for _, room := range x.queued.byRealm.Range {
@@ -56,7 +56,8 @@ func (x *Router) checkInFlight() error {
 	return nil
 }
 
-// CheckRecords verifies that no call has two records, and that exactly the queued calls are in allQueues.byNumber.
+// CheckRecords verifies that no call is stored twice, whether in flight or queued, and that the index by call number lists
+// exactly the queued calls.
 func (x *Router) CheckRecords() error {
 	var broken error
 	seen := map[Caller]bool{}

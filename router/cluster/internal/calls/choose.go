@@ -15,12 +15,13 @@ import (
 //   - A restriction says which callees may get a call: its group of spec.traffic, its key, callees that have declined it,
 //     ejection. Restrictions apply to every call. choose enforces them, and the methods of waiting.Selector below expose
 //     them to the queue, which requests capacity only from the permitted callees.
-//   - A preference orders the callees that have capacity: the rotation, LocalFirst, LeastBusy. A call that waits because all
-//     callees are busy goes to the first callee that grants a credit.
+//   - A preference orders the callees that have capacity: round-robin, LocalFirst, LeastBusy. A call that waits because all
+//     callees are busy goes to the first callee that offers capacity.
 //
 // None of this applies to a call that is addressed to one particular callee: see addressed.go.
 
-// route sends a local caller's call to a callee in v, directly or through the procedure's owner.
+// route sends a local caller's call to a callee in v, directly or through the router that chooses p's callees for the whole
+// cluster.
 func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
 	if r.isAddressed() {
 		return x.sendToAddressee(p, v, r)
@@ -34,12 +35,12 @@ func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing
 	case registry.Owner:
 		return x.rotateByOwner(p, v, r)
 	}
-	// No owner is needed, since all routers choose from the same list by the same rule.
+	// This router can choose by itself, since all routers choose from the same list by the same rule.
 	return x.choose(p, v, r, r.group(v), 0, func(e *registry.Entry) waiting.Reason { return x.sendToCallee(p, e, r) })
 }
 
-// choose offers r to the callees of a traffic group in the order of the procedure's policy, until send returns 0 or the call
-// has to wait. cursor is the stamp of the callee that got the previous round-robin call.
+// choose offers r to the callees of one spec.traffic group in the order of the procedure's policy, until send returns 0 or
+// the call has to wait. cursor identifies the callee that got the previous round-robin call.
 func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routing, group int, cursor uint64,
 	send func(*registry.Entry) waiting.Reason,
 ) waiting.Verdict {
@@ -101,8 +102,8 @@ func (x *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *re
 	return waiting.Busy
 }
 
-// passOver adds the callee with this stamp, which cannot take r for the reason why, to r.skip. It returns false instead if r
-// must wait for that callee.
+// passOver makes the call r skip a callee that cannot accept it for the reason why. stamp identifies the callee's
+// registration. It returns false instead if r must wait for that callee.
 func (r *routing) passOver(v *registry.CalleeList, stamp uint64, why waiting.Reason) bool {
 	switch {
 	case why == waiting.Gone:
@@ -152,7 +153,8 @@ func (r *routing) group(v *registry.CalleeList) int {
 	return group
 }
 
-// Resolve implements waiting.Selector.
+// Resolve returns the procedure that would get the call now, or the called URI if none would. It implements
+// waiting.Selector.
 func (r *routing) Resolve() registry.ProcedureKey {
 	x := r.wait.queues.x
 	r.procedure = x.table.LikelyID(r.called())
@@ -164,7 +166,7 @@ func (r *routing) Resolve() registry.ProcedureKey {
 	return r.called()
 }
 
-// Class implements waiting.Selector.
+// Class returns the properties by which a queue groups the call with similar calls. It implements waiting.Selector.
 func (r *routing) Class(v *registry.CalleeList) waiting.Class {
 	if r.isAddressed() {
 		return waiting.Class{Addressed: true}
@@ -178,22 +180,25 @@ func (r *routing) Class(v *registry.CalleeList) waiting.Class {
 	return waiting.Class{Declined: string(wire.SkipsOf(&registry.Skip{Tried: declined})), Lost: r.lost > 0, Group: r.group(v)}
 }
 
-// Keyed implements waiting.Selector.
+// Keyed reports whether the call names its callee, or has a key that selects the callee. It implements waiting.Selector.
 func (r *routing) Keyed(v *registry.CalleeList) bool {
 	return r.isAddressed() || v.Selection == registry.ByKey && r.skip.Key != 0
 }
 
-// KeyPrefers implements waiting.Selector.
+// KeyPrefers reports whether the call's selection key ranks callee at least as high as other. It implements
+// waiting.Selector.
 func (r *routing) KeyPrefers(callee, other *registry.Entry) bool {
 	return !r.isAddressed() && callee.Weight(r.skip.Key) >= other.Weight(r.skip.Key)
 }
 
-// DealtByOwner implements waiting.Selector.
+// DealtByOwner reports whether one router chooses the callee of such calls for the whole cluster. It implements
+// waiting.Selector.
 func (r *routing) DealtByOwner(v *registry.CalleeList) bool {
 	return !r.isAddressed() && r.wait.queues.x.chooser(r.queue().Procedure(), v, r) == registry.Owner
 }
 
-// SoleCallee implements waiting.Selector.
+// SoleCallee returns the only callee that may receive the call, or nil if there are several or none. It implements
+// waiting.Selector.
 func (r *routing) SoleCallee(v *registry.CalleeList) *registry.Entry {
 	if r.isAddressed() {
 		return r.wait.queues.x.addressee(v, r)
@@ -205,7 +210,7 @@ func (r *routing) SoleCallee(v *registry.CalleeList) *registry.Entry {
 	return v.Group(r.group(v)).Choose(0, &registry.Skip{Random: func(int) int { return 0 }, Tried: r.skip.Tried, Key: r.skip.Key})
 }
 
-// MayTake implements waiting.Selector.
+// MayTake reports whether the callee e is eligible for the call. It implements waiting.Selector.
 func (r *routing) MayTake(v *registry.CalleeList, class waiting.Class, e *registry.Entry) bool {
 	if r.isAddressed() {
 		return e.Session == r.dealerCall().Addressee()
@@ -219,7 +224,7 @@ func (r *routing) MayTake(v *registry.CalleeList, class waiting.Class, e *regist
 
 var undeclared registry.Declaration
 
-// declared returns the declaration of a procedure, or an empty one.
+// declared returns the settings that are declared for p, as by a WampProcedure, or empty settings if there are none.
 func (x *Router) declared(p *registry.Procedure) *registry.Declaration {
 	d := x.table.Declaration(p.Key)
 	if d != nil {
@@ -228,7 +233,8 @@ func (x *Router) declared(p *registry.Procedure) *registry.Declaration {
 	return &undeclared
 }
 
-// chooser returns the router that chooses the callee. A call without a key follows the policy.
+// chooser returns which router chooses the callee of r. If p selects callees by key but r has no key, p's invocation policy
+// decides that.
 func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routing) registry.Chooser {
 	switch {
 	case v.Selection != registry.ByKey || r.skip.Key != 0 || v.Invoke != registry.RoundRobin:
@@ -255,8 +261,8 @@ func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r 
 	})
 }
 
-// sendToCallee sends a local caller's call directly to the callee e, bypassing the procedure's owner. It returns 0 or the
-// reason why it could not.
+// sendToCallee sends a local caller's call to the callee e, without an intermediate router. It returns 0 or the reason why
+// it could not.
 func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routing) waiting.Reason {
 	switch {
 	case e.Member == x.self:

@@ -26,8 +26,8 @@ type Callee interface {
 	// identifies the call by the Caller of the delivery. Continue returns nil if that call is over,
 	// and ErrBusy if the outbound queue is full. Otherwise it is like Deliver.
 	Continue(d *Delivery) error
-	// Interrupt cancels the call of i.Caller at the session. It reports false if the session does
-	// not have that call. Otherwise it is like Deliver.
+	// Interrupt cancels the call of i.Caller at the session. It returns false if the session does not have that call. Like
+	// Deliver, it never blocks and must not call the cluster.
 	Interrupt(i *Interruption) bool
 	// Load returns the number of a registration's open calls, including calls queued at the callee, and its concurrency
 	// limit, or 0 if it has none.
@@ -115,8 +115,8 @@ const (
 
 // Delivery is a call for a callee of this router.
 type Delivery struct {
-	// Via is the connection that the call came in on. Callee.Deliver may send with it, but must not
-	// keep it.
+	// Via batches the writes of the goroutine that has read the call from a connection. Callee.Deliver may send with it, but
+	// must not keep it.
 	Via          *backlog.Via
 	Registration wamp.ID
 	// URI is the procedure that was called, if the registration is pattern-based.
@@ -127,14 +127,13 @@ type Delivery struct {
 	Payload wamp.Payload
 	Flags   CallFlags
 	Timeout uint32
-	// Stamp identifies the callee. Tried are the stamps of the callees that were not available
-	// before. If this callee is not available either, it returns the whole delivery to
-	// Realm.Reroute. If it leaves before it has received the call, it returns the delivery to
-	// Realm.Return.
+	// Stamp identifies the callee's registration, and Tried those of the callees that have already declined the call. If
+	// this callee declines too, it passes the whole delivery to Realm.Reroute. If it leaves before it has received the call,
+	// it passes the delivery to Realm.Return.
 	Stamp uint64
 	Tried []uint64
-	// Must is true if the call may be copied even when the memory budget is used up. Role is the role of a caller on another
-	// router, or empty if it is unknown.
+	// Must is true if a lack of memory must not delay the call: any copy of it is made even if that exceeds the memory
+	// budget. Role is the role of a caller on another router, or empty if it is unknown.
 	Must bool
 	Role []byte
 	// Reports is true if the callee must call Realm.Ended when a call of the registration ends, or its concurrency limit
@@ -152,11 +151,12 @@ type Delivery struct {
 	key       uint64 // the hash of the call's routing key; see Call.Key
 	// number is the call's position in its queue if the callee returns it. It is 0 if no earlier call can be waiting.
 	number uint64
-	record callRecord // the zero value if the caller is on another router
+	// record is the state needed to route the call again. It is zero if the caller is on another router.
+	record callRecord
 
 	converted *conversions // the payload in other serializations, or nil; see Converted
-	// rotationHolder points to this Delivery while the procedure's RotationMu is held for it. The self-pointer keeps a copy
-	// of the Delivery from unlocking the mutex.
+	// rotationHolder points to this Delivery while the procedure's round-robin mutex is held for it. The self-pointer keeps
+	// a copy of the Delivery from unlocking the mutex.
 	rotationHolder *Delivery
 }
 
@@ -191,8 +191,8 @@ type Interruption struct {
 
 // Answer is a RESULT, or an ERROR if Error is not empty.
 type Answer struct {
-	// Via is the connection that the answer came in on. Caller.Answer may send with it, but must
-	// not keep it.
+	// Via batches the writes of the goroutine that has read the answer from a connection. Caller.Answer may send with it,
+	// but must not keep it.
 	Via      *backlog.Via
 	Progress bool
 	Error    string

@@ -22,15 +22,15 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 	}
 	q := r.queue()
 	if q != nil && (q.HasBlocked() || r.wait.NeedsCredit() || !q.ReachesCallee()) {
-		// The owner would skip the callees that the queue knows to be busy, and the unreachable callees. If that leaves
-		// none, do not send the call, since the owner would only send it back with its payload.
+		// The router that chooses the callee would skip those that are unreachable, or that the queue knows to be busy. If
+		// that leaves none, do not send the call, since it would only come back with its payload.
 		verdict := x.choose(p, v, r, r.group(v), 0, func(*registry.Entry) waiting.Reason { return 0 })
 		if verdict.Reason != 0 {
 			return verdict
 		}
 	}
-	// If this router is listed as the owner, let x.deal check that the ownership is still valid, to avoid reading the clock
-	// twice.
+	// If this router is listed as responsible for the procedure, let x.deal check that this is still valid, to avoid reading
+	// the clock twice.
 	if p.Slot.Owner.Load() != x.self && x.OwnedEpoch(p.Slot) == 0 {
 		return waiting.Verdict{Reason: x.sendToOwner(p.Slot, r)}
 	}
@@ -42,8 +42,9 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 	return result
 }
 
-// deal chooses the next callee for r and sends the call to it, as the router that owns p. origin is the caller's router.
-// call is the call's number at origin, and is used only if origin is another router.
+// deal chooses the next callee for r and sends the call to it. It runs at the one router that chooses p's callees for the
+// whole cluster. origin is the caller's router. call is the call's number at origin, and is used only if origin is another
+// router.
 func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {
 	d := ownerChoiceState{origin: origin, call: call}
 	return r.rotate(p, func() waiting.Verdict { return x.dealTurn(p, r, &d) })
@@ -58,7 +59,8 @@ type ownerChoiceState struct {
 	rerouted bool
 }
 
-// dealTurn makes one attempt to choose the next callee of the rotation and send r to it. RotationMu must be held.
+// dealTurn makes one attempt to choose p's next callee, by round-robin or by load, and to send r to it. p.RotationMu must be
+// held.
 func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *ownerChoiceState) waiting.Verdict {
 	epoch := x.table.DealingEpoch(p.Slot, x.clock.Now())
 	if epoch == 0 {
@@ -108,11 +110,11 @@ func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *ownerChoiceState
 	})
 }
 
-// dealLocal delivers r to the chosen callee e, which is connected to this router, the procedure's owner.
+// dealLocal delivers r to the local callee e, which this router has just chosen. The caller may be on any router.
 func (x *Router) dealLocal(p *registry.Procedure, e *registry.Entry, r *routing, d *ownerChoiceState) waiting.Reason {
 	caller := r.caller
 	if d.origin != x.self {
-		// Keep the order: an earlier call may have been sent directly to this callee, with a credit, and been refused.
+		// Keep the order: an earlier call may have been sent directly to this callee after a wait, and been refused.
 		barred := x.bars.Check(waiting.OrderKey{Origin: d.origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, d.call)
 		if barred != 0 {
 			return barred
@@ -130,11 +132,15 @@ func (x *Router) dealLocal(p *registry.Procedure, e *registry.Entry, r *routing,
 	return 0
 }
 
-// dealRemote forwards r to the chosen callee e at another router. balance may be nil.
+// dealRemote forwards r to the callee e at another router, after this router has chosen e. balance tracks the callees' loads
+// for LeastBusy, and is otherwise nil.
 //
-// RotationMu stays held while the frame is queued on the link, for two reasons. An owner that hands over its slot locks the
-// mutex before it sends its fence frame, which must not overtake a forwarded call. And calls must arrive in the order of
-// their sequence numbers, since a load report covers all calls up to a number.
+// p.RotationMu stays held while the call is queued on the link, for two reasons:
+//
+//   - Before another router takes over choosing p's callees, this router locks the mutex, and then asks its peers to confirm
+//     that all its calls have arrived. That request must not overtake a forwarded call.
+//   - Calls must arrive in the order of their sequence numbers. When the callee's router reports how many calls are open, it
+//     names the last number that it has seen, and all lower numbers are taken to be included.
 func (x *Router) dealRemote(p *registry.Procedure, e *registry.Entry, r *routing, d *ownerChoiceState, next registry.Turn, balance *balancer) waiting.Reason {
 	if e.Member.Full() {
 		return waiting.Busy
@@ -150,8 +156,8 @@ func (x *Router) dealRemote(p *registry.Procedure, e *registry.Entry, r *routing
 	return 0
 }
 
-// sendTurn sends a call whose callee this router has chosen as the owner to the callee's router. It returns false if the
-// call must be routed elsewhere.
+// sendTurn forwards a call whose callee this router has chosen to the callee's router, to. origin is the caller's router. It
+// returns false if the call must be routed elsewhere.
 func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Turn) bool {
 	f := peer.NewFrame()
 	if origin == x.self {
@@ -160,22 +166,22 @@ func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Tu
 		return x.endSend(r, turn.Number, to, peer.SendFrame(to, r.via, f))
 	}
 	x.guardAttributes(&turn.Request, to)
-	// Send Routed first, so that the caller's router knows where the call went before any report that this link broke.
+	// First tell the caller's router where the call goes, so that it knows before any report that this link broke.
 	peer.Send(origin, nil, wire.Routed{Number: turn.Number, To: to.Hash, Callee: turn.Turn.Stamp})
 	turn.Fill(f)
 	return peer.SendFrame(to, r.via, f)
 }
 
-// refuseInMinority answers a call that needs the owner of its procedure with an error. In Majority
-// mode a router in the minority does not know the owner.
+// refuseInMinority fails r because this router is on the minority side of a network partition. In Majority mode, such a
+// router refuses the calls that depend on a cluster-wide decision.
 func (x *Router) refuseInMinority(r *routing) {
 	refused := x.table.MinorityError(fmt.Sprintf("%q cannot be called", x.procedureName(r)))
 	r.dealerCall().RefusedInMinority()
 	r.fail(refused.URI, refused.Message)
 }
 
-// OwnedEpoch returns the epoch (ownership generation) in which this router owns the hash bucket s of procedures, or 0 if it
-// does not own s.
+// OwnedEpoch returns 0 unless this router is responsible for the procedures in the hash bucket s. Otherwise it returns the
+// generation number of that assignment.
 func (x *Router) OwnedEpoch(s *registry.Slot) uint64 {
 	if s.Active.Load() == 0 {
 		return 0 // avoids reading the clock
@@ -183,18 +189,19 @@ func (x *Router) OwnedEpoch(s *registry.Slot) uint64 {
 	return x.table.ActingEpoch(s, x.clock.Now())
 }
 
-// owns reports whether this router acts as the owner of a procedure.
+// owns reports whether this router is currently the one that makes the cluster-wide decisions for procedure.
 func (x *Router) owns(procedure wamp.ID) bool {
 	return x.OwnedEpoch(&x.table.Slots[registry.SlotOf(procedure)]) != 0
 }
 
-// mayDeal reports whether this router may choose the next callee in a procedure's rotation. Unlike owns, it stays true after
-// a pause of this process, as long as no other router can have declared this router lost.
+// mayDeal reports whether this router may choose the procedure's next round-robin callee for the whole cluster. Unlike owns,
+// it stays true after a pause of this process, as long as no other router can have declared this router lost.
 func (x *Router) mayDeal(procedure wamp.ID) bool {
 	return x.table.DealingEpoch(&x.table.Slots[registry.SlotOf(procedure)], x.clock.Now()) != 0
 }
 
-// onDeal chooses the callee for a call of another router, as the owner of its procedure.
+// onDeal handles a call for which another router asks this router to choose the callee. It passes the call on, or sends it
+// back with a reason.
 func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 	deal := f.Deal()
 	way := waiting.OrderKey{Origin: from.Hash, Procedure: uint64(deal.Procedure.ID)}
@@ -221,7 +228,7 @@ func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 func (x *Router) dealFor(via *backlog.Via, from *registry.Member, deal *wire.Deal) waiting.Reason {
 	p, ok := deal.Procedure.Find(x.table)
 	if !ok {
-		// Only the owner can decide that there is no callee.
+		// Only the router responsible for the procedure can decide that there is no callee.
 		if !x.owns(deal.Procedure.ID) {
 			return waiting.NotOwner
 		}

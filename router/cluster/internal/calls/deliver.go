@@ -27,8 +27,8 @@ func (x *Router) onCall(from *registry.Member, f *wire.Frame) {
 	}
 }
 
-// deliver delivers a call that has arrived over a link to the local callee with this stamp. It returns 0 or the reason for
-// refusing the call. origin is the caller's router.
+// deliver delivers a call that has arrived over a link to a local callee, and returns 0 or the reason for refusing the call.
+// stamp identifies the callee's registration, and origin is the caller's router.
 func (x *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	e := p.Callees().FindAt(x.self, stamp)
 	if e == nil {

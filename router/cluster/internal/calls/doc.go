@@ -1,8 +1,9 @@
 // Package calls takes a call from its caller to one callee, on any router, and brings back exactly one answer.
 //
-// A [Router] has three roles: it acts for local callers, as the owner of some procedures, and for local callees. It reads
-// the registry and never waits for a step of package control. It has no goroutine of its own: its code runs on the goroutine
-// that reads a client's connection or a link, or from a timer.
+// A [Router] has three roles: it acts for local callers, for local callees, and as the owner of some procedures, which is
+// the one router that makes the cluster-wide decisions about them. It reads the registry, and never waits while package
+// control updates it. It has no goroutine of its own: its code runs on the goroutine that reads a client's connection or a
+// link, or from a timer.
 //
 // The five invocation policies are in router/cluster/registry/policies.go. This package decides which router applies them.
 //
@@ -49,7 +50,7 @@
 // # Backpressure
 //
 // The reader of a link never waits for a client. A call for a busy callee is refused, and then waits until the callee's
-// router grants a credit for it. A progressive call sends each piece only after the previous piece was acknowledged
+// router has reserved capacity for it. A progressive call sends each piece only after the previous piece was acknowledged
 // (progress.go). Progressive results have a flow-control window, in bytes (results.go).
 //
 // # Adding a property of a call

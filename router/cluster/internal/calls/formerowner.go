@@ -6,21 +6,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A procedure's calls change their path when its slot gets another owner. They also do when it gets its first callee while
-// calls are on their way to the owner to look for one. A call on the old path is likely to be refused, and later calls could
-// then overtake it: a refusal blocks only the calls behind it on the same path, and package ordering delays the others only
-// until the refusal. So the first call after such a change opens a queue, which sends nothing until the calls on the old
-// path have been delivered or returned.
+// Some calls pass through their procedure's owner, the router that chooses its callees for the whole cluster. Their path
+// changes when another router becomes the owner. It also changes when the first callee registers while calls are on their
+// way to the owner to look for one.
+//
+// A call on the old path is likely to be refused, and later calls could then overtake it: a refusal blocks only the calls
+// behind it on the same path, and package ordering delays the others only until the refusal. So the first call after such a
+// change opens a queue, which sends nothing until the calls on the old path have been delivered or returned.
 
-// ownerLookup records that calls of a procedure were sent to its owner because this router knew no callee.
+// ownerLookup records that this router knew no callee of a procedure, and so sent its calls to owner, the router responsible
+// for the procedure.
 type ownerLookup struct {
 	procedure wamp.ID
 	owner     *registry.Member
-	// old is true if no such call has been sent since the last ExpireOwnerLookups.
+	// old is true if the entry has not been used since the last ExpireOwnerLookups, so that the next run deletes it.
 	old bool
 }
 
-// noteOwnerLookup records that a call is about to be sent to owner because this router knows no callee.
+// noteOwnerLookup records that this router knows no callee of procedure, and is about to send a call to owner, the router
+// responsible for it.
 func (x *Router) noteOwnerLookup(procedure wamp.ID, owner *registry.Member) {
 	last := &x.ownerLookups[registry.SlotOf(procedure)]
 	known := last.Load()
@@ -29,8 +33,9 @@ func (x *Router) noteOwnerLookup(procedure wamp.ID, owner *registry.Member) {
 	}
 }
 
-// ExpireOwnerLookups drops the entries of x.ownerLookups that have not been used since its previous run, so that they do not
-// keep departed members in memory. The interval between runs must be long enough for those calls to have arrived.
+// ExpireOwnerLookups forgets to which routers calls without a known callee were sent, unless another such call was sent
+// since its previous run. Otherwise these entries would keep departed routers in memory. The interval between runs must be
+// long enough for those calls to have arrived.
 func (x *Router) ExpireOwnerLookups() {
 	for i := range x.ownerLookups {
 		last := &x.ownerLookups[i]
@@ -44,15 +49,16 @@ func (x *Router) ExpireOwnerLookups() {
 	}
 }
 
-// noteOwner sets p.LastOwner, unless it is set, to the owner that is about to choose a callee. That may be this router.
+// noteOwner remembers the router that is about to choose a callee of p, which may be this one, so that a later change of the
+// calls' path is noticed. It does not replace a router that is already remembered.
 func noteOwner(p *registry.Procedure, owner *registry.Member) {
 	if p.LastOwner.Load() == nil {
 		p.LastOwner.CompareAndSwap(nil, owner)
 	}
 }
 
-// formerOwner returns a router that forwarded earlier calls of p as its owner, and that new calls bypass, or nil. Calls may
-// be in flight on that path until a queue has confirmed that they were delivered or returned.
+// formerOwner returns a router that was asked to choose the callees for earlier calls of p, and that new calls bypass, or
+// nil. Calls may be in flight on that path until a queue has confirmed that they were delivered or returned.
 func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	if flaw.Is(flaw.NoFormerPath) {
 		return nil
@@ -68,13 +74,14 @@ func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	return nil
 }
 
-// ownerDiffers reports whether procedure has an owner, and that owner is not from.
+// ownerDiffers reports whether a router other than from is now responsible for procedure.
 func (x *Router) ownerDiffers(procedure wamp.ID, from *registry.Member) bool {
 	owner := x.table.Slots[registry.SlotOf(procedure)].Owner.Load()
 	return owner != nil && owner != from
 }
 
-// TakeFormerOwner implements waiting.Router.
+// TakeFormerOwner returns and forgets a router that may still be forwarding calls of p although new calls bypass it, or nil.
+// It implements waiting.Router.
 func (queues *realmQueues) TakeFormerOwner(p *registry.Procedure) *registry.Member {
 	owner := queues.x.formerOwner(p)
 	if owner == nil {

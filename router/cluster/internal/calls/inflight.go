@@ -15,21 +15,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// openCall holds the record of a call that is on another router, or on its way there.
+// openCall is the state of a local caller's call that is at another router, or on its way there.
 type openCall struct {
 	callRecord
 	procedure wamp.ID
 	// at is the router that has the call. If the links to it break, the call is lost.
 	at *registry.Member
-	// forwarder is the owner that forwarded the call to at, if there is one. If the links between
+	// forwarder is the router that chose the callee and forwarded the call to the router at, or nil. If the links between
 	// the two break, the call may not have arrived.
 	forwarder *registry.Member
 	// killed is true if the call was canceled with mode Kill, and awaits the callee's answer.
 	killed bool
-	// calleeUnknown is true if the call was sent to the owner because this router knew no callee.
+	// calleeUnknown is true if this router knew no callee, and so sent the call to the router responsible for the procedure.
 	calleeUnknown bool
-	// sentCall registers the call as in flight with package ordering, until it is answered. It is the zero value if the
-	// order does not matter.
+	// sentCall marks the call as in flight until it is answered, so that its session's later calls on other paths do not
+	// overtake it. It is the zero value if the order does not matter.
 	sentCall ordering.SentCall
 	// window is the flow control for progressive results. It is nil until the first one arrives.
 	window *resultWindow
@@ -92,7 +92,7 @@ func (o *openCalls) take(call uint64) (openCall, bool) {
 	return c, ok
 }
 
-// remove removes a call and returns it. Unlike with take, package ordering still treats the call as in flight, until
+// remove removes a call and returns it. Unlike with take, the session's later calls stay ordered behind it until
 // sentCall.End is called.
 func (o *openCalls) remove(call uint64) (openCall, bool) {
 	s := &o.shards[call%openShards]
@@ -163,7 +163,8 @@ func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bo
 	return true
 }
 
-// onRouted stores where the owner has forwarded a call to.
+// onRouted records at which router a call is now, as reported by owner, the router that chose its callee. It fails the call
+// if a broken link may already have lost it.
 func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
 	to := x.table.Member(routed.To)
 	if to == x.self {

@@ -20,8 +20,8 @@ func (x *Router) Queues() int { return int(x.queued.queueCount.Load()) }
 // Arbiters returns the number of callees here for which calls wait.
 func (x *Router) Arbiters() int { return int(x.arbiters.count.Load()) }
 
-// Overtakes reports whether delivering call, from the router with the hash origin, to the local callee with this stamp would
-// overtake waiting or refused calls.
+// Overtakes reports whether delivering call to a local callee would overtake waiting or refused calls. origin is the hash of
+// the caller's router, and stamp identifies the callee's registration.
 func (x *Router) Overtakes(origin uint64, procedure wamp.ID, stamp, call uint64) bool {
 	a := x.arbiters.find(calleeKey{procedure, stamp})
 	if a != nil && !a.Empty() {
@@ -30,5 +30,5 @@ func (x *Router) Overtakes(origin uint64, procedure wamp.ID, stamp, call uint64)
 	return x.bars.Check(waiting.OrderKey{Origin: origin, Procedure: uint64(procedure), Callee: stamp}, call) != 0
 }
 
-// Drop removes the record of a call in flight without sending a cancellation, as if that were lost.
+// Drop forgets a call in flight without canceling it, to simulate a lost cancellation.
 func (x *Router) Drop(call uint64) { x.open.take(call) }

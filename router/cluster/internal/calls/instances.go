@@ -11,9 +11,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The dealer enforces instanceConcurrency. This file decides which procedure gets a free place in that limit. The arbiters
-// of a session's procedures in one service share a waiting.InstanceArbiter, and grant only the capacity that it assigns to
-// them.
+// instanceConcurrency limits the open calls of one callee session across the procedures of a service. The dealer enforces
+// the limit, and this file decides which procedure gets free capacity. A waiting.InstanceArbiter assigns each procedure its
+// share, and only that share is offered to the routers with waiting calls.
 
 // instanceKey identifies the registrations that share one instanceConcurrency.
 type instanceKey struct {
@@ -42,14 +42,14 @@ type instance struct {
 	// load returns a registration's open calls and concurrency limit; it is Callee.Load.
 	load func(wamp.ID) (open, limit int)
 	now  func() time.Time
-	// arbiters is a reference count, with one reference for each registration whose arbiter uses this limit. The instance is
-	// deleted when it reaches 0.
+	// arbiters counts the registrations that refer to this shared concurrency limit. The limit's state is deleted when the
+	// count reaches 0.
 	arbiters int
 
 	mu sync.Mutex
 	waiting.InstanceArbiter[*arbiter]
-	// sharingTime holds the arbiters (per-registration schedulers) under this limit whose procedures declare queue.share:
-	// Time.
+	// sharingTime is the set of registrations under this limit whose queue.share is Time. While it is not empty, the limit
+	// is shared by running time instead of by number of calls.
 	sharingTime map[*arbiter]bool
 }
 
@@ -123,8 +123,8 @@ func (in *instance) lock(a *arbiter, room int, why waiting.Reason) (int, waiting
 	return room, 0
 }
 
-// unlock unlocks the instance, and offers its free capacity to the registrations that are next. Their mutexes come before
-// the instance's in the lock order, so that happens on another goroutine.
+// unlock unlocks the shared instanceConcurrency state, and offers its free capacity to the registrations that are next.
+// Their mutexes come before in.mu in the lock order, so that happens on another goroutine.
 func (in *instance) unlock(x *Router, a *arbiter, why waiting.Reason) {
 	in.update(a, why)
 	due := in.Due()
@@ -157,8 +157,8 @@ func (in *instance) callEnded(x *Router, via *backlog.Via, procedure wamp.ID) {
 	}
 }
 
-// update passes the callee's free capacity and a's demand to the InstanceArbiter. It returns the capacity left under the
-// procedure's own concurrency limit.
+// update records the session's free capacity, and how much of it a's procedure has reserved or needs. It returns the
+// capacity left under the procedure's own concurrency limit.
 func (in *instance) update(a *arbiter, why waiting.Reason) int {
 	own, shared, ok := in.callee.SharedRoom(a.key.procedure)
 	if ok {

@@ -22,7 +22,8 @@ type remoteInvocation struct {
 // invocationIndex maps a call from another router to its local callee, so that a cancellation need not search the sessions.
 //
 // Most calls are never canceled and should not pay for an index. So the first cancellation builds the index, deliveries keep
-// it current from then on, and the next Router.audit drops it. Building it costs as much as one audit.
+// it current from then on, and the next periodic check for lost cancellations drops it. Building it costs as much as one
+// such check.
 type invocationIndex struct {
 	// building is held while the index is filled, so that no lookup sees an incomplete index.
 	building sync.Mutex

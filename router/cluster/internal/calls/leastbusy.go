@@ -10,15 +10,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// With LeastBusy, the owner of the procedure's slot chooses the callee for the calls of all routers, on the same path as for
-// round-robin. It reads the load of its local callees directly. The other routers report the load of their callees whenever
-// a call ends.
+// With LeastBusy, one router, the procedure's owner, chooses the callee for the calls of all routers, as for round-robin. It
+// reads the load of its local callees directly. The other routers report the load of their callees whenever a call ends.
 
-// balancer holds the callees' loads at the owner of a LeastBusy procedure, for one ownership epoch. Procedure.RotationMu
-// guards it.
+// balancer holds the callees' loads at the router that chooses the least busy callee of a procedure. It is valid for one
+// uninterrupted period in that role. Procedure.RotationMu guards it.
 type balancer struct {
 	epoch uint64
-	loads map[uint64]*remoteLoad // the loads of callees on other routers, by stamp
+	loads map[uint64]*remoteLoad // the loads of callees on other routers, by the unique ID of their registration
 	// order keeps the callees sorted by load. It must be updated whenever a load falls.
 	order registry.LoadOrder
 }
@@ -41,20 +40,21 @@ func (x *Router) balance(p *registry.Procedure, r *routing) *balancer {
 	}
 	b := x.balancerOf(p)
 	r.skip.Load = func(e *registry.Entry) registry.Load { return b.load(p, e) }
-	// b.order caches one list, but spec.traffic makes a list for each group.
+	// The cached order by load covers one callee list, so it cannot be used if spec.traffic divides the callees into groups.
 	if !p.Callees().Divided() {
 		r.skip.Order = &b.order
 	}
 	return b
 }
 
-// reorder updates b.order after the load of the callee with this stamp may have fallen.
+// reorder restores the order by load, after the load of one callee may have fallen. stamp identifies that callee's
+// registration.
 func (b *balancer) reorder(p *registry.Procedure, stamp uint64) {
 	b.order.Update(stamp, func(e *registry.Entry) registry.Load { return b.load(p, e) })
 }
 
-// balancerOf returns the table of callee loads for this router's current period as the owner of p, and creates it if needed.
-// Loads from an earlier period are discarded, since other owners have sent calls meanwhile.
+// balancerOf returns the table of p's callee loads, and creates it if needed. It discards a table from an earlier period in
+// which this router chose p's callees, since other routers have chosen callees meanwhile.
 func (x *Router) balancerOf(p *registry.Procedure) *balancer {
 	b, _ := p.Balancer.(*balancer)
 	epoch := p.Slot.Active.Load()
@@ -97,7 +97,8 @@ func (b *balancer) countSentCall(x *Router, p *registry.Procedure, e *registry.E
 	l.unreportedCalls = append(l.unreportedCalls, turn.Seq)
 }
 
-// reportLoad reports the load of a callee here to the owner. RotationMu must be held.
+// reportLoad reports a local callee's open calls and limit to the router that chooses p's least busy callee. stamp
+// identifies the callee's registration. p.RotationMu must be held.
 func (x *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.Via) {
 	b, balances := p.Balancer.(*balancer)
 	if balances {
@@ -110,15 +111,16 @@ func (x *Router) reportLoad(p *registry.Procedure, stamp uint64, via *backlog.Vi
 	}
 }
 
-// sendLoad sends the load of the local callee e to p's owner. seen identifies the owner's last call that the load includes.
+// sendLoad sends the open calls and limit of the local callee e to owner, the router that chooses p's callees. seen
+// identifies the last call from that router that the report includes.
 func sendLoad(owner *registry.Member, p *registry.Procedure, e *registry.Entry, seen registry.Turn, via *backlog.Via) {
 	seen.Stamp = e.Stamp
 	open, limit := calleeOf(e).Load(p.ID)
 	peer.Send(owner, via, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Turn: seen, Load: registry.Load{Open: open, Limit: limit}})
 }
 
-// skipTurn handles a forwarded call that is not delivered because it has already ended. With LeastBusy it sends a load
-// report, since the owner counts the call until then.
+// skipTurn handles a forwarded call that is not delivered because it has already ended. With LeastBusy it reports the
+// callee's load, since the router that chose the callee counts the call as open until then.
 func (x *Router) skipTurn(turn *wire.Turn) {
 	p, ok := turn.Procedure.Find(x.table)
 	if !ok || !turn.WantsLoad {
@@ -132,7 +134,8 @@ func (x *Router) skipTurn(turn *wire.Turn) {
 	}
 }
 
-// isIdle reports whether the local callee with this stamp has no open call other than the call just delivered.
+// isIdle reports whether a local callee has no open call other than the call just delivered. stamp identifies its
+// registration.
 func (x *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
 	e := p.Callees().FindLocal(stamp)
 	if e == nil {
@@ -142,7 +145,7 @@ func (x *Router) isIdle(p *registry.Procedure, stamp uint64) bool {
 	return open <= 1
 }
 
-// onLoad handles a load report from a callee's router, or an owner's request for such a report.
+// onLoad handles a report of a callee's open calls for LeastBusy, or another router's request for such a report.
 func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	p, ok := load.Procedure.Find(x.table)
 	if !ok {
@@ -151,7 +154,8 @@ func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
 	if load.Asker != 0 {
-		// The owner's calls up to load.Turn arrived before this request, so the load includes them.
+		// The calls that the requesting router has forwarded, up to load.Turn, arrived before this request, so the load
+		// includes them.
 		e := p.Callees().FindLocal(load.Turn.Stamp)
 		if e != nil {
 			sendLoad(from, p, e, load.Turn, nil)

@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// LinkDown fails the calls up to the number last that were at m when the links to m broke. Whether a callee has received
-// them is unknown. Calls that this router and m forwarded to each other as owners may be lost as well, even if their callers
+// LinkDown fails the calls up to the number last that were at the router m when the links to m broke. Whether a callee has
+// received them is unknown. Calls that this router and m forwarded to each other may be lost as well, even if their callers
 // are on other routers. So LinkDown notifies all routers, and sends each the numbers of its open calls that were delivered
 // here.
 func (x *Router) LinkDown(m *registry.Member, last uint64) {
@@ -29,9 +29,9 @@ func (x *Router) LinkDown(m *registry.Member, last uint64) {
 	x.audit()
 }
 
-// askForOpenCalls asks the routers to which the lost owner forwarded local calls whether these calls have arrived. Those
-// routers report that unasked when their own links to the owner break. But they may have seen the links break earlier, while
-// the owner was still forwarding calls on them.
+// askForOpenCalls is called after the links to owner broke, a router that has forwarded local callers' calls. It asks the
+// destination routers whether these calls have arrived. They report that unasked when their own links to owner break. But
+// they may have seen the links break earlier, while owner was still forwarding calls on them.
 func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
 	at := map[*registry.Member]bool{}
 	x.open.each(func(call uint64, c openCall) {
@@ -49,8 +49,8 @@ func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
 	}
 }
 
-// LinkUp is called when new links to m are established. Answers that m sent on the old links may be lost. So any call made
-// until now is treated as lost if an owner reports later that it was forwarded to m.
+// LinkUp is called when new links to the router m are established. Answers that m sent on the old links may be lost. So any
+// call made until now is treated as lost if another router reports later that it has forwarded the call to m.
 func (x *Router) LinkUp(m *registry.Member) {
 	m.LastLostCall.Store(x.last.Load())
 	x.ordering.LinkUp(m)
@@ -137,9 +137,9 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 	})
 }
 
-// answerLostLookup fails an idempotent call that was lost at the owner, to which it went only because this router knew no
-// callee. It first waits for OrderWait, by which time any registration known to the owner has arrived here. If there is one,
-// the call is reported as lost, and otherwise as having no callee.
+// answerLostLookup fails an idempotent call that had no known callee, and was lost at the router that was asked to find one.
+// It first waits for OrderWait, by which time any registration known to that router has arrived here. If there is one, the
+// call is reported as lost, and otherwise as having no callee.
 func (x *Router) answerLostLookup(c callRecord, text string) {
 	x.clock.AfterFunc(waiting.OrderWait, func() {
 		p := x.Serving(c.realm, c.name)
@@ -155,8 +155,9 @@ func (x *Router) answerLostLookup(c callRecord, text string) {
 // unreachable.
 const lossPause = 250 * time.Millisecond
 
-// answerUnreachable fails a call that an owner has forwarded to a router which this router cannot reach. While a split
-// heals, that happens to each retry of an idempotent call. So the answer is delayed in proportion to losses, as a back-off.
+// answerUnreachable fails a call that was forwarded to a router which this router cannot reach. While a network partition
+// heals, that happens to each retry of an idempotent call. So as a back-off, the answer is delayed in proportion to losses,
+// the number of attempts lost so far.
 func (x *Router) answerUnreachable(caller Caller, losses int) {
 	answer := func() { answerLost(caller, "the call was lost: the router of its callee cannot be reached") }
 	if losses == 0 {

@@ -19,7 +19,7 @@ const (
 
 // callMemory tracks the memory that a call has charged to its caller's budget. freeMemory returns all of it.
 type callMemory struct {
-	mayExceedBudget bool // the call may exceed the budget; see Call.Must
+	mayExceedBudget bool // copy the call even if the memory budget is used up
 	owned           bool // details, payload and uri are copies that belong to the call
 	// paysQueue is true if the memory of the call's queue is charged to this call, now or when the call is copied.
 	paysQueue bool
@@ -75,7 +75,7 @@ func (r *routing) copyContent() Waiter {
 	return nil
 }
 
-// PayForQueue implements waiting.Request.
+// PayForQueue charges the memory of the call's queue to the caller's budget. It implements waiting.Request.
 func (r *routing) PayForQueue() {
 	if r.owned && !r.paysQueue {
 		size := queueOverhead + len(r.uri)

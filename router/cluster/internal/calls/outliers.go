@@ -10,7 +10,8 @@ import (
 )
 
 // Outlier detection: a callee's router counts the callee's consecutive failed calls, whichever routers they come from. When
-// there are too many, it marks the callee's record as ejected. All routers then avoid the callee until the ejection ends.
+// there are too many, it marks the callee as ejected in the cluster's registry. All routers then avoid the callee until the
+// ejection ends.
 
 // CalleeHealth is the outlier-detection state of one registration. The callee's session keeps it from the first failed call
 // on. The zero value describes a callee that has not failed.
@@ -35,8 +36,8 @@ type CalleeHealth struct {
 	// outlierDetection.errors.
 	unavailable bool
 
-	// publishing serializes the writes of the ejection to the callee's record, so that no late write follows the ejection's
-	// end. It is locked before mu. It guards until, the end time that was last written.
+	// publishing serializes the writes of the ejection to the cluster's registry, so that no late write follows the
+	// ejection's end. It is locked before mu. It guards until, the end time that was last written.
 	publishing sync.Mutex
 	until      time.Time
 }

@@ -13,15 +13,16 @@ import (
 
 // This file implements spec.queue for a waiting call: fairness and the queue timeout.
 
-// Flow implements waiting.Request.
+// Flow returns the group of callers, such as a tenant, to which queue.fairness assigns the call. It implements
+// waiting.Request.
 func (r *routing) Flow(fairness v1alpha1.QueueFairness) contract.Flow {
 	return r.dealerCall().Flow(string(fairness.By), fairness.Attribute)
 }
 
-// Timeout implements waiting.Request.
+// Timeout returns the timeout that the call had when it was first queued, or 0. It implements waiting.Request.
 func (r *routing) Timeout() time.Duration { return time.Duration(r.wait.timeout) * time.Millisecond }
 
-// Refuse implements waiting.Request.
+// Refuse fails the call because it has waited as long as spec.queue allows. It implements waiting.Request.
 func (r *routing) Refuse(waited time.Duration) {
 	queues := r.wait.queues
 	bound := "queue.timeout"
@@ -35,14 +36,14 @@ func (r *routing) Refuse(waited time.Duration) {
 	}
 }
 
-// flowLacksMemory returns a Waiter if the new call's fairness group (flow) already uses more than its share of the remaining
-// memory, and otherwise nil. The call must be in its queue.
+// flowLacksMemory returns a Waiter if the new call's group under queue.fairness already uses more than its share of the
+// remaining memory, and otherwise nil. The call must be in its queue.
 func (r *routing) flowLacksMemory() Waiter {
 	if r.mayExceedBudget {
 		return nil
 	}
 	calls, bytes := r.queue().FlowOf(r)
-	if calls <= 1 { // r is the only call of its flow
+	if calls <= 1 { // r is the only waiting call of its group, or there is no fairness
 		return nil
 	}
 	lacks := r.caller.Memory().CheckShare(bytes + calls*(waitOverhead+waiting.PolicyOverhead))

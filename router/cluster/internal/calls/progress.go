@@ -156,7 +156,8 @@ func (x *Router) deliverPieceLater(from *registry.Member, f *wire.Frame, to remo
 	})
 }
 
-// dropProgress removes the progressive calls from a member whose links broke.
+// dropProgress discards the state of progressive calls and progressive results for the callers at the router m, whose links
+// broke.
 func (x *Router) dropProgress(m *registry.Member) {
 	x.progressive.Each(func(k remoteCall, _ remoteInvocation) {
 		if k.origin == m {

@@ -21,7 +21,8 @@ func (r *routing) queue() *waiting.Queue {
 	return r.wait.Queue()
 }
 
-// Send implements waiting.Request.
+// Send makes one attempt to send the queued call. creditFrom is the callee that has reserved capacity for it, or nil. It
+// implements waiting.Request.
 func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
 	queues := r.wait.queues
 	if !r.caller.Open() || r.mayExceedBudget && queues.x.refuseForbidden(r) {
@@ -44,7 +45,8 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
 	return verdict
 }
 
-// SendToOwnSession implements waiting.Request.
+// SendToOwnSession delivers the call despite a handover's pause if the callee is the caller's own session. own is true if
+// delivery was tried, and sent if it succeeded. It implements waiting.Request.
 func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	x := r.wait.queues.x
 	q := r.queue()
@@ -57,21 +59,21 @@ func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	return true, x.deliverTo(calleeOf(callee), q.Procedure(), callee.Stamp, r, r.caller) == 0
 }
 
-// Serving implements waiting.Request.
+// Serving reports whether the caller has an open invocation, which may have caused this call. It implements waiting.Request.
 func (r *routing) Serving() bool {
 	return r.dealerCall().Serving()
 }
 
-// Hold implements waiting.Request.
+// Hold returns how long the call may wait while its procedure has no callee. It implements waiting.Request.
 func (r *routing) Hold() time.Duration { return r.wait.queues.x.holdTime(r) }
 
-// GiveUp implements waiting.Request.
+// GiveUp fails the call because no callee became reachable in time. It implements waiting.Request.
 func (r *routing) GiveUp() {
 	r.via = r.wait.queues.via
 	r.wait.queues.x.failTimeout(r)
 }
 
-// Dequeued implements waiting.Request.
+// Dequeued frees the state and memory of a call that has left its queue. It implements waiting.Request.
 func (r *routing) Dequeued() {
 	s := r.wait
 	if s.cancelNumber != 0 {

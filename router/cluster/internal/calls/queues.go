@@ -27,27 +27,27 @@ type allQueues struct {
 	// holdBegan is called when the first call of a URI begins to wait for a callee to register; it is
 	// cluster.Config.CallHeld.
 	holdBegan func()
-	// afterStep is called after each step of a waiting.Machine, if a test sets it.
+	// afterStep is a test hook, called each time a realm's waiting calls have been processed. It may be nil.
 	afterStep func(*waiting.Machine)
 }
 
-// realmQueues drives the waiting.Machine of one realm, and is its waiting.Router. Calls of procedures without
-// a queue do not take its lock.
+// realmQueues holds the waiting calls of one realm. It supplies their state machine, waiting.Machine, with a mutex, a timer
+// and access to the router. Calls of procedures without a queue do not take the mutex.
 //
-// realmQueues has no goroutine. The goroutine that supplies an input runs one bounded step, and a timer continues any
-// remaining work. Link readers and package control never wait for the mutex: see post.
+// realmQueues has no goroutine. The goroutine that changes the queues does a bounded amount of the resulting work, and a
+// timer continues the rest. Link readers and registry updates never wait for the mutex: see post.
 type realmQueues struct {
 	x *Router
 
 	mu      sync.Mutex
 	machine *waiting.Machine
-	via     *backlog.Via // the connection read by the goroutine that holds mu, or nil
+	via     *backlog.Via // batches the writes of the goroutine that holds mu; may be nil
 	// armed is the deadline for which the timer is set, or zero.
 	armed time.Time
 
 	inboxMu sync.Mutex
-	// inbox holds the inputs that post has deferred. While it is not empty, a goroutine is scheduled to lock mu and apply
-	// them.
+	// inbox holds the changes to the queues that were deferred to avoid waiting for mu. While it is not empty, a goroutine
+	// is scheduled to lock mu and apply them.
 	inbox    []func()
 	hasInbox atomic.Bool
 }
@@ -63,13 +63,13 @@ func (x *Router) queuesOf(realm string) *realmQueues {
 	return found.(*realmQueues)
 }
 
-// lock locks mu, sets the machine's time, and applies the inputs that post has deferred.
+// lock locks the realm's queues, updates their current time, and applies the changes that other goroutines have deferred.
 func (queues *realmQueues) lock(via *backlog.Via) {
 	queues.mu.Lock()
 	queues.begin(via)
 }
 
-// tryLock locks mu and applies the deferred inputs, or returns false at once if mu is held.
+// tryLock locks the realm's queues and applies any deferred changes, or returns false at once if they are locked.
 func (queues *realmQueues) tryLock(via *backlog.Via) bool {
 	if !queues.mu.TryLock() {
 		return false
@@ -94,7 +94,7 @@ func (queues *realmQueues) begin(via *backlog.Via) {
 	}
 }
 
-// unlock runs one step of the machine, sets the timer for the next step, and unlocks mu.
+// unlock processes a bounded batch of waiting calls, sets the timer for further work, and unlocks the realm's queues.
 func (queues *realmQueues) unlock() {
 	queues.machine.Step()
 	queues.arm()
@@ -122,8 +122,8 @@ func (queues *realmQueues) arm() {
 	})
 }
 
-// post runs input later under mu, on another goroutine. Inputs keep their order, so the machine cannot distinguish the delay
-// from network latency.
+// post runs input later on another goroutine, with the realm's queues locked. Posted functions keep their order, so to the
+// queues the delay looks like network latency.
 func (queues *realmQueues) post(input func()) {
 	queues.inboxMu.Lock()
 	queues.inbox = append(queues.inbox, input)
@@ -180,8 +180,8 @@ func (x *Router) wait(r routing) Waiter {
 	return queues.keep(&r)
 }
 
-// prepare marks r as queued, and returns the waiting.Call to add to the machine. r may still refer to the memory of its
-// message, so keep must be called afterwards.
+// prepare marks r as queued, and returns the waiting.Call to add to a queue. r may still refer to the memory of its message,
+// so keep must be called afterwards to copy it.
 func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	if r.wait == nil {
 		r.wait = queues.newWaitState(r)
@@ -270,7 +270,8 @@ func (x *Router) listChanged(p *registry.Procedure) {
 	})
 }
 
-// Opened implements waiting.Router.
+// Opened reserves and returns the procedure ID of a new queue, and makes new calls of that procedure enter the queue. It
+// implements waiting.Router.
 func (queues *realmQueues) Opened(q *waiting.Queue) wamp.ID {
 	id := queues.x.table.Hold(q.Key)
 	queues.x.queued.ids.Set(id, struct{}{})
@@ -278,14 +279,16 @@ func (queues *realmQueues) Opened(q *waiting.Queue) wamp.ID {
 	return id
 }
 
-// Closed implements waiting.Router.
+// Closed releases the procedure ID of a removed queue, and lets new calls be sent at once again. It implements
+// waiting.Router.
 func (queues *realmQueues) Closed(q *waiting.Queue) {
 	queues.x.queued.ids.Delete(q.ID)
 	queues.x.queued.queueCount.Add(-1)
 	queues.x.table.Release(q.ID)
 }
 
-// HoldBegan implements waiting.Router.
+// HoldBegan reports to the configured callback, if any, that a call has begun to wait for a callee to register. It
+// implements waiting.Router.
 func (queues *realmQueues) HoldBegan() {
 	notify := queues.x.queued.holdBegan
 	if notify != nil {
@@ -293,17 +296,19 @@ func (queues *realmQueues) HoldBegan() {
 	}
 }
 
-// Paused implements waiting.Router.
+// Paused reports whether calls for callee must wait although it is registered, as during a handover. It implements
+// waiting.Router.
 func (queues *realmQueues) Paused(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool {
 	return queues.x.paused(p, list, callee)
 }
 
-// TakesCallbacks implements waiting.Router.
+// TakesCallbacks reports whether callee is finishing its open calls, and still accepts new calls that these may have caused.
+// It implements waiting.Router.
 func (queues *realmQueues) TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool {
 	return takesCallbacks(list, callee)
 }
 
-// Calling implements waiting.Router.
+// Calling reports whether callee is connected to this router and has open calls as a caller. It implements waiting.Router.
 func (queues *realmQueues) Calling(callee *registry.Entry) bool {
 	if callee.Handle == nil {
 		return false
@@ -312,21 +317,24 @@ func (queues *realmQueues) Calling(callee *registry.Entry) bool {
 	return calls > 0
 }
 
-// Ask implements waiting.Router.
+// Ask asks a callee's router, at, for permission to send waiting calls. It implements waiting.Router.
 func (queues *realmQueues) Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t waiting.CreditRequest) waiting.Credit {
 	return queues.x.sendCreditRequest(queues.via, at, calleeKey{procedure, stamp}, t)
 }
 
-// LastSent implements waiting.Router.
+// LastSent returns a call number above those of all calls in flight, and below those of later calls. It implements
+// waiting.Router.
 func (queues *realmQueues) LastSent() uint64 { return queues.x.lastSent() }
 
-// Recall implements waiting.Router.
+// Recall sends a probe behind the calls in flight on path, and returns false if there is no link. The answer will show that
+// those calls were delivered or sent back. It implements waiting.Router.
 func (queues *realmQueues) Recall(procedure wamp.ID, path waiting.Path, last uint64) bool {
 	recall := wire.Recall{Procedure: wire.Procedure{ID: procedure}, Last: last, Origin: queues.x.self.Hash, To: path.To.Hash}
 	return peer.Send(path.Through, nil, recall)
 }
 
-// LiftBars implements waiting.Router.
+// LiftBars ends the refusals with which this router keeps its own calls of procedure in order, for call numbers greater than
+// last. It implements waiting.Router.
 func (queues *realmQueues) LiftBars(procedure wamp.ID, last uint64) {
 	queues.x.bars.Recall(queues.x.self.Hash, uint64(procedure), last)
 }

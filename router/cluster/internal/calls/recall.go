@@ -11,8 +11,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// After a router has refused a call, it also refuses the calls behind it (a bar), until the caller's router sends a recall.
-// That keeps the calls in order; see package waiting. This file raises bars, and forwards and answers recalls.
+// After a router has refused a call, it also refuses the calls behind it, until the caller's router sends a wire.Recall.
+// That keeps the calls in order; see package waiting. This file starts and ends these refusals, and forwards and answers
+// wire.Recall frames.
 
 // sendLocks is a striped RWMutex. A call on the fast path holds one stripe for reading, from its check for a queue until it
 // is sent.
@@ -33,8 +34,8 @@ func (x *Router) lastSent() uint64 {
 	return last
 }
 
-// onRecall handles a recall, which a queue sends behind its calls in flight after a refusal. It lets later calls of that
-// queue through again, and forwards the recall to its destination or answers it.
+// onRecall handles the probe that a caller's router sends behind its calls in flight after a refusal. It stops refusing that
+// router's later calls of the procedure, and forwards the probe to its destination or answers it.
 func (x *Router) onRecall(via *backlog.Via, from *registry.Member, recall wire.Recall) {
 	x.bars.Recall(recall.Origin, uint64(recall.Procedure.ID), recall.Last)
 	to := x.table.Member(recall.To)
@@ -60,7 +61,7 @@ func (x *Router) onRecall(via *backlog.Via, from *registry.Member, recall wire.R
 func (x *Router) onRecalled(via *backlog.Via, answer wire.Recalled) {
 	key, ok := x.table.KeyOf(answer.Procedure.ID)
 	if !ok {
-		return // no queue exists, since a queue would keep the id reserved
+		return // the ID is unknown, so the procedure has no queue: a queue would keep the ID reserved
 	}
 	owns := answer.Reason == 0
 	queues := x.queuesOf(key.Realm)

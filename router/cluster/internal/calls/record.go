@@ -15,9 +15,9 @@ import (
 
 // Call is a CALL from a client of this router.
 type Call struct {
-	// Via is the connection that the call came in on, if Realm.Call is called by the goroutine that
-	// reads it. Then messages may be sent with the next flush of Via. If Realm.Call returns a
-	// Waiter, Via must be flushed before waiting.
+	// Via batches the writes of the goroutine that reads the caller's connection. It is set only if that goroutine calls
+	// Realm.Call. Messages may then be delayed until Via is flushed, so it must be flushed before blocking on a returned
+	// Waiter.
 	Via    *backlog.Via
 	URI    string
 	Caller Caller
@@ -26,12 +26,13 @@ type Call struct {
 	Details wamp.Dict
 	Payload wamp.Payload
 	Flags   CallFlags
-	// Must is true if the call may be copied even when the budget Caller.Memory is used up, because a copy already exists or
-	// the call cannot wait in its connection.
+	// Must is true if a lack of memory must not delay the call: any copy of it is made even if that exceeds the budget
+	// Caller.Memory. It is set, for example, for retries and for the router's own calls, which cannot be held back by not
+	// reading from a client.
 	Must bool
 	// MaxAttempts is how many times an idempotent call may be attempted. It is copied from Settings.
 	MaxAttempts uint8
-	described   registry.RegistrationFlags // the flags for which Describe has been called
+	described   registry.RegistrationFlags // the callees' registration flags for which the call is already prepared
 	// Timeout is CALL.Options.timeout, or the declared timeout, in milliseconds. 0 means none. It
 	// is sent to callees that handle timeouts themselves.
 	Timeout uint32
@@ -51,7 +52,8 @@ type Call struct {
 	// modified.
 	Settings *callsettings.Settings
 
-	// wait is nil until the call has to wait. It is a pointer to keep Call small, since each session has one.
+	// wait records how long the call has waited for memory. It is nil until the call cannot be sent at once. It is a pointer
+	// to keep Call small, since each session has one.
 	wait *memoryWait
 }
 
@@ -64,13 +66,13 @@ type Call struct {
 type callState uint8
 
 const (
-	// stateRouted means that a callee is being chosen. The record is in a routing struct.
+	// stateRouted means that a callee is being chosen. The call's callRecord is in a routing struct.
 	stateRouted callState = iota
-	// stateQueued means that the call waits in a queue. The record is in the routing struct that is its waiting.Request.
+	// stateQueued means that the call waits in a queue. Its callRecord is in the routing struct that the queue refers to.
 	stateQueued
-	// stateInFlight means that the call is at another router, or on its way there. The record is in an openCall.
+	// stateInFlight means that the call is at another router, or on its way there. Its callRecord is in Router.open.
 	stateInFlight
-	// stateDelivered means that a local callee has received the call. The record is in the Delivery.
+	// stateDelivered means that a local callee has received the call. Its callRecord is in the Delivery.
 	stateDelivered
 )
 
@@ -91,12 +93,13 @@ type callRecord struct {
 	order *Order
 	// describe prepares the call for the callees' registration flags; it is Call.Describe.
 	describe func(*Call, registry.RegistrationFlags) (wamp.Dict, Waiter)
-	// progress is set once a progressive call was sent to another router.
+	// progress is the flow control for the pieces of a progressive call. It is nil until such a call is sent to another
+	// router.
 	progress *progressiveCall
-	// wait is nil until the call has waited.
+	// wait holds the call's position in its queue and how long it has waited. It is nil until the call is first queued.
 	wait *waitState
-	// key is the hash of the call's routing key, Call.Key. It is kept here because a wire.Turn carries no key, so a refusal
-	// of that frame does not return it.
+	// key is the hash of the call's routing key, Call.Key. It is kept here because a call that a third router has forwarded
+	// comes back without its key if it is refused.
 	key uint64
 	// lost is how often the call was lost with a callee.
 	lost int32

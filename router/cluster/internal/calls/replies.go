@@ -24,7 +24,7 @@ type unsentReply struct {
 }
 
 // reply sends an answer or refusal to the caller's router, or buffers it until the links are up again. That router may still
-// expect the reply although the links are down, if an owner forwarded the call after they broke.
+// expect the reply although the links are down, if a third router forwarded the call after they broke.
 func (x *Router) reply(to *registry.Member, via *backlog.Via, f wire.Frame) {
 	if !peer.Send(to, via, f) {
 		x.replyLater(to, f)
@@ -67,7 +67,8 @@ func (s *unsentReplies) first(to *registry.Member) unsentReply {
 	return s.byMember[to][0]
 }
 
-// dropFirst removes the first reply for a member, and returns the next one. It reports false if there is none.
+// dropFirst removes the oldest buffered reply for the router to, and returns the next one. It returns false if there is
+// none.
 func (s *unsentReplies) dropFirst(to *registry.Member) (unsentReply, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

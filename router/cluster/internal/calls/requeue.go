@@ -24,11 +24,12 @@ func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
 	if x.Returned != nil {
 		x.Returned(r.caller, refusal)
 	}
-	// Accept the owner's NoCallee only if this router knows no callee either. Just after a split has healed, the owner may
-	// lack some routers' lists.
+	// Believe another router's answer that there is no callee only if this router knows none either. Just after a network
+	// partition has healed, that router may lack some registrations.
 	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil
-	// The call went to the owner because this router knew no callee. Now there is a callee or a new owner, which later calls
-	// of the session may have reached. Unless the call has hold time left, it fails instead of arriving out of order.
+	// The call was sent to the router responsible for the procedure because no callee was known here. Now there is a callee
+	// or a different responsible router, which later calls of the session may have reached. Unless the call may still wait
+	// for a callee to register, it fails instead of arriving out of order.
 	overtaken := r.calleeUnknown && refusal.Followed && (x.resolve(r) != nil || x.ownerDiffers(r.procedure, refusal.From))
 	switch {
 	case (noCallee || overtaken) && !x.mayHold(r):
@@ -143,7 +144,7 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 		payload:    d.Payload,
 		skip:       registry.Skip{Random: x.Random, Tried: slices.Clone(d.Tried), Key: d.key},
 	}
-	route.caller = d.Caller // d has no record if the callee constructed it
+	route.caller = d.Caller // d.record is empty if the callee constructed d
 	route.realm = realm
 	if why == waiting.Unavailable {
 		route.skip.Tried = append(route.skip.Tried, d.Stamp)

@@ -6,7 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// All callers of a procedure share its rotation, so RotationMu is not held while a call is converted or written.
+// All callers of a procedure share its rotation, the round-robin position that Procedure.RotationMu guards. To limit
+// contention, the mutex is not held while a call is converted or written.
 //
 // The rotation is advanced before the call is offered to its callee. A local callee decides under RotationMu whether it
 // accepts the call, and Delivery.Accept releases the mutex before the INVOCATION is written. So after a refusal the rotation
@@ -26,9 +27,10 @@ import (
 type rotationState struct {
 	// converted caches the payload in other serializations. It is nil until the first conversion.
 	converted *conversions
-	// holdsRotation is true while this attempt holds the procedure's RotationMu.
+	// holdsRotation is true while this attempt holds the procedure's round-robin mutex, RotationMu.
 	holdsRotation bool
-	// interrupted is true if RotationMu was released before the call had a callee, so that the choice must start over.
+	// interrupted is true if the round-robin mutex was released before the call had a callee, so that the choice must start
+	// over.
 	interrupted bool
 }
 
@@ -54,8 +56,8 @@ func (r *routing) unlockRotation(p *registry.Procedure) {
 	}
 }
 
-// leaveRotation releases RotationMu if it is held, and drops the converted payloads. A queued call must not keep them, since
-// they are not charged to a budget.
+// leaveRotation releases p's round-robin mutex if it is held, and drops the copies of the payload in other serializations. A
+// queued call must not keep them, since they are not charged to a memory budget.
 func (r *routing) leaveRotation(p *registry.Procedure) {
 	r.unlockRotation(p)
 	r.converted = nil
@@ -140,8 +142,8 @@ func (d *Delivery) Converted(format wamp.Format) (wamp.Payload, bool) {
 	return all[format].payload, all[format].ok
 }
 
-// Accept releases the procedure's RotationMu early, so that the next call can be routed. Callee.Deliver may call it before
-// it writes the INVOCATION, and may then return no error but ErrGone. It does nothing on a copy of the Delivery.
+// Accept releases the procedure's round-robin mutex early, so that the next call can be routed. Callee.Deliver may call it
+// before it writes the INVOCATION, and may then return no error but ErrGone. It does nothing on a copy of the Delivery.
 func (d *Delivery) Accept() {
 	if d.rotationHolder == d {
 		d.rotationHolder = nil

@@ -19,13 +19,13 @@ const (
 	RoutePause = 5 * time.Millisecond
 )
 
-// Router routes the calls of one router, in three roles: for local callers, as the owner of procedures, and for local
-// callees. Its exported fields must be set before the first call.
+// Router routes the calls of one router. It sends the calls of local callers, delivers calls to local callees, and chooses
+// callees for the whole cluster for the procedures assigned to it. Its exported fields must be set before the first call.
 type Router struct {
 	self  *registry.Member
 	table *registry.Table
 	clock Clock
-	// last is the last sequence number assigned to a call, or to a frame that orders calls (a mark or a recall). Numbers are
+	// last is the last sequence number assigned to a call, or to a control frame that keeps calls in order. Numbers are
 	// never reused, and a later call of a session has a larger number.
 	last     atomic.Uint64
 	ordering *ordering.Keeper
@@ -40,7 +40,7 @@ type Router struct {
 	// because this router knew no callee; see formerowner.go.
 	ownerLookups [registry.SlotCount]atomic.Pointer[ownerLookup]
 
-	// State for the procedures that this router owns.
+	// State for the procedures whose callees this router chooses for the whole cluster.
 
 	// balanced holds the procedures whose loads are tracked for LeastBusy. It may also contain procedures that were removed.
 	balanced registry.Shards[wamp.ID, *registry.Procedure]
@@ -71,8 +71,8 @@ type Router struct {
 	// Memory is the budget for copies of frames that cannot be sent or handled at once.
 	Memory *budget.Budget
 
-	// Observe is a test hook, called for each round-robin turn with the stamps of the skipped callees. It is called when the
-	// owner chooses the callee, and when the callee's router delivers the call.
+	// Observe is a test hook for round-robin calls. It is called when a router chooses the callee for the whole cluster, and
+	// when the callee's router delivers the call. passed identifies the callees that were skipped.
 	Observe func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool)
 	// OnQueued is a test hook, called for each call that has to wait in a queue.
 	OnQueued func(Caller)

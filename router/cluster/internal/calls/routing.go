@@ -16,7 +16,8 @@ import (
 // Until copyContent has copied them, uri, details and payload point into the message or frame that carried the call. Until
 // then, the struct must not outlive the function that received the call.
 type routing struct {
-	// callRecord is the zero value if the caller is on another router.
+	// callRecord is the state that the caller's router keeps until the answer. It is zero if the caller is on another
+	// router.
 	callRecord
 	callMemory
 
@@ -38,7 +39,7 @@ type routing struct {
 	rotationState
 	// original is the argument of Router.Call while that runs, and nil afterwards.
 	original *Call
-	// via is the connection that the current goroutine reads, or nil.
+	// via batches the writes of the current goroutine if that reads a connection, and is otherwise nil.
 	via *backlog.Via
 	// role is the caller's role, behind identifies the earlier calls that must arrive first, and number is the call's number
 	// at its caller's router. They are zero unless the call came in a wire.Request. If a local callee hands the call back,
@@ -46,17 +47,19 @@ type routing struct {
 	role   []byte
 	behind wire.Marks
 	number uint64
-	// holdUsed is how long the procedure had no callee while the call waited for memory. It is deducted from the hold time.
+	// holdUsed is how long the procedure had no callee while the call waited for memory. It is deducted from the time that
+	// the call may wait for a callee to register.
 	holdUsed time.Duration
 	// memoryWaiter blocks until memory is available. It is set when an attempt fails with waiting.NoMemory.
 	memoryWaiter Waiter
-	// credited is true if the callee's router has reserved capacity for the call by granting a credit. At the caller's
-	// router, creditFrom is then the only callee that may get the call.
+	// credited is true if the callee's router has reserved capacity for the call. At the caller's router, creditFrom is then
+	// the only callee that may get the call.
 	credited   bool
 	creditFrom *registry.Entry
-	// wantsLoad is true if the owner has asked for load reports; see wire.Turn.WantsLoad.
+	// wantsLoad is true if the router that chose the callee has asked for reports of the callee's open calls, for LeastBusy.
 	wantsLoad bool
-	// calleeUnknown is true if the call is sent to the owner because this router knows no callee.
+	// calleeUnknown is true if this router knows no callee, and so sends the call to the router responsible for the
+	// procedure.
 	calleeUnknown bool
 }
 

@@ -55,10 +55,10 @@ func (x *Router) patternSettings(r *routing, p *registry.Procedure, v *registry.
 	return new(settings)
 }
 
-// describeForUnknownCallee prepares a call that is sent to the owner because this router knows no callee. The owner may know
-// a callee that asks for the caller's identity, which only this router can add; the dealer of any other callee removes it.
-// The owner looks only for an exact registration, so the settings for an exact match apply. The result is a Waiter if the
-// call cannot be sent yet.
+// describeForUnknownCallee prepares a call without a known callee, before it is sent to the router responsible for the
+// procedure. That router may know a callee that asks for the caller's identity, which only this router can add; the dealer
+// of any other callee removes it. That router looks only for an exact registration, so the settings for an exact match
+// apply. The result is a Waiter if the call cannot be sent yet.
 func (x *Router) describeForUnknownCallee(r *routing) Waiter {
 	flags := registry.DiscloseCaller
 	settings := x.Declared(r.realm).Lookup(r.uri, &callsettings.Name{Match: registry.Exact, URI: r.uri})

@@ -6,11 +6,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// This file tells package waiting how long calls occupy places in a callee's concurrency limit, for queue.share: Time.
+// This file tells package waiting how long calls occupy their callees, for procedures whose queue.share is Time.
 
-// ReleaseAtEnd implements waiting.Request: it releases p when the call ends. The dealer answers the call before it reports
-// the callee's free capacity, and the queue's inputs keep their order. So p is released before the queue is allowed to use
-// that capacity.
+// ReleaseAtEnd stops charging the call's running time to its group of callers when the call ends, by releasing p. It
+// implements waiting.Request. The dealer answers the call before it reports the callee's free capacity, and the queue
+// applies both in order. So p is released before the queue may use that capacity.
 func (r *routing) ReleaseAtEnd(p *waiting.Place) {
 	queues := r.wait.queues
 	r.dealerCall().WhenEnded(func() { queues.post(p.Release) })
@@ -30,8 +30,8 @@ func (a *arbiter) chargeRouters(x *Router, callee contract.Callee) {
 // a.mu must be held.
 func (a *arbiter) isCharged() bool { return a.Charges() || a.chargedCalls > 0 }
 
-// chargeProcedure updates the record of how much of the instance's time a's procedure has used. Time is tracked for all
-// procedures of the instance while any procedure with an arbiter declares queue.share: Time. a.mu and in.mu must be held.
+// chargeProcedure updates how much of the callee session's time a's procedure has used. Time is tracked for all procedures
+// that compete for the session, while queue.share is Time for any of them. a.mu and in.mu must be held.
 func (in *instance) chargeProcedure(a *arbiter) {
 	in.setSharesTime(a, a.sharesTime)
 	a.chargedCalls = 0
@@ -41,8 +41,8 @@ func (in *instance) chargeProcedure(a *arbiter) {
 	}
 }
 
-// dischargeProcedure stops tracking the time used by a's procedure, when a is detached from the instance. a.mu and in.mu
-// must be held.
+// dischargeProcedure stops tracking the time used by a's procedure, when it no longer competes for the session's
+// instanceConcurrency. a.mu and in.mu must be held.
 func (in *instance) dischargeProcedure(a *arbiter) {
 	in.setSharesTime(a, false)
 	a.chargedCalls = 0

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// onTurn delivers a call for which the router that owns the procedure has chosen a local callee.
+// onTurn delivers a call for which another router, choosing for the whole cluster, has selected a local callee.
 func (x *Router) onTurn(f *wire.Frame) {
 	turn := f.Turn()
 	origin := x.table.Member(turn.Origin)
@@ -25,10 +25,11 @@ func (x *Router) onTurn(f *wire.Frame) {
 	}
 }
 
-// onOwnTurn delivers a local caller's call for which the procedure's owner, another router, has chosen a local callee.
+// onOwnTurn delivers a local caller's call that has come back from the router that chooses the callees, because the chosen
+// callee is local too.
 func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
 	c, ok := x.open.remove(turn.Number)
-	if !ok { // the call has ended: it was canceled, or the links to the owner broke
+	if !ok { // the call was canceled, or the links to the router that chose the callee broke
 		x.skipTurn(turn)
 		return
 	}
@@ -50,8 +51,8 @@ func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
 	}
 }
 
-// deliverTurn delivers a call to the local callee that the procedure's owner has chosen. It refuses the call if this router
-// has already accepted a later owner.
+// deliverTurn delivers a call to the local callee that another router has chosen. It refuses the call if this router has
+// already accepted a successor of that router as the procedure's chooser. It returns 0 or the reason for a refusal.
 func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	p, ok := turn.Procedure.Find(x.table)
 	if !ok {
@@ -75,8 +76,8 @@ func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Membe
 		rotation.Delivered = t
 	}
 	why := x.deliver(p, t.Stamp, r, origin, caller)
-	// Report the load now if the call was refused, the owner is new, or the callee has no other call whose end would cause a
-	// report.
+	// Report the callee's load now if the call was refused, the router that chose the callee is new in that role, or the
+	// callee has no other call whose end would cause a report.
 	if turn.WantsLoad && (why != 0 || newOwner || x.isIdle(p, t.Stamp)) {
 		r.lockRotation(p)
 		x.reportLoad(p, t.Stamp, nil)

@@ -9,7 +9,8 @@ import (
 
 // Event is a publication on its way to the subscribers of a topic.
 type Event struct {
-	// Via is where the PUBLISH arrived, or nil. It must not be kept with a copy of the event.
+	// Via batches the writes of the goroutine that has read the publication from a connection. It may be nil, and must not
+	// be kept with a copy of the event.
 	Via *backlog.Via
 	// Publisher is the flow-control state of a local publisher, or nil if the publisher cannot be slowed down. It must not
 	// be kept with a copy of the event.
@@ -27,7 +28,7 @@ type Event struct {
 	// Everywhere sends the event to every router, not only to those with subscribers.
 	Everywhere bool
 	// Origin and Previous order the events in an event history. Origin identifies the publisher's broker, and Previous is
-	// the Stamp of that broker's preceding event. They are not sent to other routers.
+	// the publication time of that broker's preceding event. They are not sent to other routers.
 	Origin   uint32
 	Previous uint64
 }

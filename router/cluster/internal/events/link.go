@@ -34,8 +34,8 @@ type Carrier interface {
 	Events() *Link
 }
 
-// ConfirmEvents implements fanout.Confirmer. Positions are specific to one link, so the confirmation is sent on l even if a
-// newer link exists.
+// ConfirmEvents acknowledges the realm's events up to position to their sender. Positions are specific to one link, so the
+// acknowledgement is sent on l even if a newer link exists. It implements fanout.Confirmer.
 func (l *Link) ConfirmEvents(realm string, position uint64) {
 	peer.SendOn(l.link, nil, wire.Delivered{Realm: realm, Position: position})
 }
@@ -98,7 +98,7 @@ func AwaitQueued(ctx context.Context, realm string, to []*registry.Member) {
 // publishWait is how long a publisher waits while the link to another router is full.
 const publishWait = 10 * time.Second
 
-// awaitRoom waits while the link to a member is full.
+// awaitRoom waits while the link to the router m is full, for at most publishWait.
 func awaitRoom(via *backlog.Via, m *registry.Member) {
 	if m.Full() {
 		via.BeforeWait()

@@ -77,7 +77,8 @@ func (r *Router) Receive(from *registry.Member, l *Link, f *wire.Frame) bool {
 	return true
 }
 
-// onEvent delivers an event on the reader of its link, or queues a copy.
+// onEvent handles an event from another router. It delivers the event on the goroutine that reads the link, or queues a copy
+// for later delivery.
 func (r *Router) onEvent(from *registry.Member, l *Link, f *wire.Frame) {
 	event := f.Event()
 	source := fanout.Source{Router: string(from.ID), Realm: event.Realm}

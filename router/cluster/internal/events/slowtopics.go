@@ -28,7 +28,7 @@ type slowTopics struct {
 type topicKey struct{ realm, topic string }
 
 type slowTopic struct {
-	by   map[*registry.Member]slowReport // each router's report; never empty, and never contains noneSlow
+	by   map[*registry.Member]slowReport // whether some or all subscribers are slow, by router; never empty, never noneSlow
 	over chan struct{}                   // closed when no router reports a slow subscriber any more
 
 	allowance fanout.Allowance
@@ -43,7 +43,7 @@ const (
 	allSlow
 )
 
-// reportOf returns the report of a router that has a slow subscriber.
+// reportOf returns whether some or all subscribers are slow, at a router that has at least one slow subscriber.
 func reportOf(othersKeepUp bool) slowReport {
 	if othersKeepUp {
 		return someSlow
@@ -83,7 +83,7 @@ func (c *slowTopics) set(k topicKey, by *registry.Member, report slowReport) {
 	}
 }
 
-// forget removes the reports of a router that is no longer linked.
+// forget discards the reports of slow subscribers from a router that is no longer linked.
 func (c *slowTopics) forget(by *registry.Member) {
 	c.mu.Lock()
 	var reported []topicKey

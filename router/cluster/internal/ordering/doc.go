@@ -1,8 +1,9 @@
 // Package ordering keeps the calls of a session in order when they take different paths to a callee.
 //
-// WAMP guarantees that calls from one caller reach one callee in the order in which they were made (basic profile,
-// "Ordering Guarantees"). On one path the links guarantee that. But a call goes either directly to its callee's
-// router or through the owner of its procedure, so a later call could overtake an earlier one.
+// WAMP guarantees that calls from one caller reach one callee in the order in which they were made (basic profile, "Ordering
+// Guarantees"). On one path the links guarantee that. But a call goes either directly to its callee's router, or through its
+// procedure's owner, the router that chooses the callee for the whole cluster. So a later call could overtake an earlier
+// one.
 //
 // # Marks
 //

@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// checkInterval is how often delayed calls are checked for release. Polling is needed because the router that should forward
-// an awaited wire.Mark may be gone.
+// checkInterval is how often the calls that wait for their callers' earlier calls are checked for release. Polling is needed
+// because the router that should signal the arrival of those calls may be gone.
 const checkInterval = 50 * time.Millisecond
 
 // Clock is the source of time.
@@ -24,29 +24,31 @@ type Clock interface {
 	AfterFunc(d time.Duration, f func())
 }
 
-// Keeper keeps calls in order at one router. It sends a wire.Mark when a local caller's calls change their path, and delays
-// calls to local callees until the marks before them have arrived.
+// Keeper keeps each caller's calls in order at one router. When a local caller's calls change their path, it sends a marker
+// frame behind the calls on the old path. It delays calls to local callees until the markers sent before them have arrived.
 type Keeper struct {
 	self  *registry.Member
 	table *registry.Table
 	clock Clock
-	// numbers is the counter that numbers this router's calls, and the marks (ordering frames) sent behind them. It only
-	// grows, so the arrival of a mark also covers all earlier marks on its route.
+	// numbers is the counter that numbers this router's calls, and the marker frames sent behind them. It only grows, so the
+	// arrival of a marker also covers all earlier markers on its route.
 	numbers *atomic.Uint64
 
 	mu sync.Mutex
-	// seen maps each route to the highest number of an ordering marker (wire.Mark) that has arrived on it or has timed out.
+	// seen maps each route to the highest number of a marker frame that has arrived on it or has timed out. No call waits
+	// any longer for the calls sent before that marker.
 	seen map[route]uint64
 	// delayed maps a route to the calls whose first missing ordering marker is expected on it, sorted by that marker's
 	// number. No list is empty. The index avoids a scan for each call or marker, since a paused router can delay thousands
 	// of calls.
 	delayed map[route][]*delayedCall
-	// checkScheduled is true while delayed is not empty, and until the next check.
+	// checkScheduled is true while the timer for the next check of the delayed calls is set. It is always true while any
+	// call is delayed.
 	checkScheduled bool
 }
 
-// route is the path on which ordering markers reach this router: from the caller's router (origin), through the router that
-// owns a procedure. For a marker that is sent directly, through equals origin.
+// route is a path on which calls, and the marker frames behind them, reach this router. origin is the hash of the caller's
+// router, and through is that of the forwarding router. On a direct path, through equals origin.
 type route struct{ origin, through uint64 }
 
 func (r route) compare(o route) int {
@@ -63,7 +65,8 @@ type delayedCall struct {
 	missingMark uint64 // the number of the first awaited ordering marker
 }
 
-// NewKeeper returns the keeper of a router. numbers is the counter that numbers its calls.
+// NewKeeper returns a Keeper, which keeps calls in order at the router self. numbers is the counter that numbers that
+// router's calls.
 func NewKeeper(self *registry.Member, table *registry.Table, clock Clock, numbers *atomic.Uint64) *Keeper {
 	return &Keeper{
 		self:    self,
@@ -111,8 +114,8 @@ func (k *Keeper) Arrived(behind wire.Marks) bool {
 	return lacks == 0
 }
 
-// OnMark records the arrival of a mark, and releases the calls that waited for it. If mark.ForAll is true, it forwards the
-// mark to all routers.
+// OnMark handles a marker frame, which shows that the calls sent before it have arrived, and releases the calls that waited
+// for them. If mark.ForAll is true, it forwards the marker to all routers.
 func (k *Keeper) OnMark(from *registry.Member, mark wire.Mark) {
 	if mark.Origin != 0 {
 		k.record(mark.Number, route{mark.Origin, from.Hash})
@@ -125,7 +128,7 @@ func (k *Keeper) OnMark(from *registry.Member, mark wire.Mark) {
 			}
 		}
 	}
-	// The calls before the mark were for local callees, or for this router as their procedure's owner.
+	// The marker covers two routes: calls sent directly to local callees, and calls whose callees this router has chosen.
 	k.record(mark.Number, route{from.Hash, from.Hash}, route{from.Hash, k.self.Hash})
 }
 
@@ -156,7 +159,8 @@ func (k *Keeper) record(number uint64, routes ...route) {
 	k.releaseDue()
 }
 
-// routeOf returns the route on which mark reaches this router. It returns false if the mark was only for another router.
+// routeOf returns the route on which a marker frame from the router origin reaches this router. It returns false if the
+// marker was only for another router.
 func (k *Keeper) routeOf(origin uint64, mark wire.MarkID) (route, bool) {
 	if mark.Dealt {
 		return route{origin, mark.To}, true
@@ -174,8 +178,8 @@ func (k *Keeper) awaits(on route, number uint64) bool {
 	return through != nil && (through == k.self || through.Connected.Load())
 }
 
-// firstMissing returns the route and number of the first mark in behind that is still awaited. The number is 0 if there is
-// none.
+// firstMissing returns the route and number of the first marker frame that a call must still wait for, among those listed in
+// behind. The number is 0 if there is none.
 func (k *Keeper) firstMissing(origin uint64, behind wire.Marks) (on route, number uint64) {
 	for mark := range behind.All {
 		r, comesHere := k.routeOf(origin, mark)
@@ -245,7 +249,8 @@ func (k *Keeper) checkLater() {
 	}
 }
 
-// check releases the calls that have waited too long, or for a member that has lost its links.
+// check releases the delayed calls that have waited too long for earlier calls, or that wait for a router whose links are
+// down.
 func (k *Keeper) check() {
 	k.mu.Lock()
 	defer k.mu.Unlock()

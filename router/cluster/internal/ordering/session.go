@@ -15,7 +15,7 @@ type Session struct {
 	// remote is true if the session has ever sent a call to another router. Until then, its calls cannot overtake each
 	// other.
 	remote atomic.Bool
-	// unsent is the number of calls that Depart has recorded, but that are not on their link yet. The session's reader
+	// unsent is the number of calls that are recorded as in flight, but are not on their link yet. The session's reader
 	// goroutine and a queue of waiting calls can send concurrently.
 	unsent atomic.Int32
 
@@ -32,12 +32,13 @@ type Session struct {
 // path is the first hop of calls to other routers.
 type path struct {
 	to *registry.Member
-	// viaOwner is true if to is the procedure's owner, which chooses a callee at any router. Otherwise the callee is connected
-	// to to.
+	// viaOwner is true if the receiving router chooses the callee, which may be at any router. Otherwise the callee is
+	// connected to the receiving router.
 	viaOwner bool
 	// inFlight is the number of calls on this path for which SentCall.End has not been called.
 	inFlight atomic.Int32
-	// unmarked is true if a call may have been sent on this path after its last wire.Mark. Session.mu guards it.
+	// unmarked is true if a call may have been sent on this path with no marker frame behind it yet, so that calls on other
+	// paths could overtake it. Session.mu guards it.
 	unmarked bool
 }
 
@@ -64,7 +65,8 @@ func (s *Session) SentAfter(d SentCall) bool {
 	return s.callCount != d.number
 }
 
-// pathTo returns the entry of s.paths for to and dealt, and adds it if necessary.
+// pathTo returns the session's path to the router to, and adds it if necessary. dealt is true if that router chooses the
+// callee.
 func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 	for _, p := range s.paths {
 		if p.to == to && p.viaOwner == dealt {
@@ -72,7 +74,7 @@ func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 		}
 	}
 	s.remote.Store(true)
-	// Unused paths are removed, since members come and go.
+	// Remove unused paths, since routers come and go.
 	s.paths = slices.DeleteFunc(s.paths, func(p *path) bool { return p.inFlight.Load() == 0 })
 	added := &path{to: to, viaOwner: dealt}
 	s.paths = append(s.paths, added)
@@ -105,8 +107,9 @@ func (k *Keeper) DepartHere(s *Session) wire.Marks {
 	return k.markOtherPaths(s, nil, false)
 }
 
-// markOtherPaths sends a wire.Mark on each path with calls that the session's next call could overtake. It returns the marks
-// that the next call must wait for. to is nil if that call is for a local callee.
+// markOtherPaths sends a marker frame on each path with calls that the session's next call could overtake. It returns the
+// markers that must arrive before the next call is delivered. to is the router that gets that call, or nil for a local
+// callee, and dealt is true if that router chooses the callee.
 func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wire.Marks {
 	if k.table.Flaw.Is(registry.FlawNoMarks) {
 		return ""
@@ -118,9 +121,10 @@ func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wir
 			continue
 		}
 		inFlight = true
-		// Earlier calls to the same member arrive first anyway. Two direct paths lead to different callees.
+		// A marker is needed only if one of the two paths goes through a router that chooses the callee, since two direct
+		// paths lead to different callees. Earlier calls to the same router arrive first anyway.
 		if p.unmarked && p.to != to && (p.viaOwner || dealt) {
-			p.unmarked = s.unsent.Load() > 0 // the mark may overtake a call that is not sent yet
+			p.unmarked = s.unsent.Load() > 0 // the marker may overtake a call that is not sent yet
 			k.sendMark(s, p)
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Request is a call with its content. It is the common part of Call, Deal, Turn and Refused.
+// Request is a call with its content. It is the common part of the frames that carry a call between routers: Call, Deal,
+// Turn and Refused.
 type Request struct {
 	// Number identifies the call at its caller's router.
 	Number    uint64
@@ -63,7 +64,7 @@ type Call struct {
 	Callee uint64
 	// Key is the hash of the key that selects the callee, or 0.
 	Key uint64
-	// Credited is true if a Credit has reserved capacity at the callee for this call.
+	// Credited is true if the callee's router has reserved capacity for this call.
 	Credited bool
 }
 
@@ -90,15 +91,16 @@ func (f *Frame) Call() (c Call) {
 	return c
 }
 
-// Deal goes from the caller's router to the owner of the procedure, which chooses the callee.
+// Deal carries a call from the caller's router to the router that chooses the procedure's callees for the whole cluster.
 type Deal struct {
 	Request
 	// Key is the hash of the key that selects the callee, or 0.
 	Key uint64
-	// Position selects the group of spec.traffic. If it is 0, the procedure's owner picks a position.
+	// Position is a number that determines which group of callees in spec.traffic gets the call. If it is 0, the receiver
+	// picks one.
 	Position uint16
-	// Listed is true if the registry at the caller's router lists a callee. If the owner finds none, the call will be sent
-	// again, so the owner also returns the calls behind it to keep their order (see waiting.Bars).
+	// Listed is true if the caller's router knows a callee. If the receiver finds none, the call will be sent again, so the
+	// receiver also sends back the calls behind it to keep their order.
 	Listed bool
 }
 
@@ -125,15 +127,15 @@ func (f *Frame) Deal() (d Deal) {
 	return d
 }
 
-// Turn carries a call from the router that owns its procedure, and has chosen its callee, to the callee's router.
+// Turn carries a call to its callee's router, from the router that chooses the procedure's callees for the whole cluster.
 type Turn struct {
 	Request
 	// Origin is the caller's router, which gets the answer.
 	Origin uint64
-	// Turn identifies the chosen callee, and the ownership generation (epoch) of the router that chose it. Its Seq is never
-	// 0.
+	// Turn identifies the chosen callee, the period in which the sender is responsible for choosing, and the call's sequence
+	// number in that period, which is never 0.
 	Turn registry.Turn
-	// WantsLoad is true if the owner asks for a Load frame whenever a call of the callee ends.
+	// WantsLoad is true if the sender asks for a report of the callee's open calls whenever one of them ends.
 	WantsLoad bool
 }
 
@@ -171,11 +173,11 @@ func (f *Frame) turn() registry.Turn {
 type Refused struct {
 	Request
 	Reason waiting.Reason
-	// Callee identifies the registration that did not accept the call. It is 0 if the router that owns the procedure found
-	// no callee.
+	// Callee identifies the registration that did not accept the call. It is 0 if the call was refused before a callee was
+	// chosen.
 	Callee uint64
-	// Key is the hash of the key that selects the callee. It is 0 if there is none, or the procedure's owner forwarded the
-	// call.
+	// Key is the hash of the key that selects the callee. It is 0 if there is none, or if an intermediate router forwarded
+	// the call.
 	Key uint64
 }
 
@@ -188,7 +190,8 @@ func (r Refused) Frame() (f Frame) {
 	return f
 }
 
-// Refusal converts a Call, Deal or Turn to a frame of KindRefused with the reason why. All other fields stay unchanged.
+// Refusal turns a frame that carries a call into the frame that sends the call back, with the reason why. All other fields
+// stay unchanged.
 func (f *Frame) Refusal(why waiting.Reason) Frame {
 	refusal := *f
 	refusal.Kind = KindRefused
@@ -200,14 +203,14 @@ func (f *Frame) Refusal(why waiting.Reason) Frame {
 func (f *Frame) Refused() Refused {
 	r := Refused{Reason: f.reason, Callee: f.stamp}
 	r.read(f)
-	if f.seq == 0 { // in a Turn, f.epoch holds the epoch instead of the key
+	if f.seq == 0 { // only a refused Turn frame has a seq, and its f.epoch does not hold the key
 		r.Key = f.epoch
 	}
 	return r
 }
 
-// Routed goes from a procedure's owner to the caller's router, and says where the owner forwards a call. It is sent before
-// the Turn.
+// Routed tells the caller's router where a call is being forwarded. The router that has chosen the callee sends it before it
+// forwards the call.
 type Routed struct {
 	Number uint64
 	// To is the hash of the router to which the call is forwarded.
@@ -277,12 +280,12 @@ type Cancel struct {
 	// Origin is the caller's router.
 	Origin    uint64
 	Procedure Procedure
-	// To is the hash of the callee's router, to which the procedure's owner must forward the frame. It is 0 if the receiver
+	// To is the hash of the callee's router, to which an intermediate router must forward the frame. It is 0 if the receiver
 	// is the callee's router, or if the sender does not know that router.
 	To uint64
 	// Mode is the WAMP cancel mode (skip, kill or killnowait), as a calls.CancelMode.
 	Mode uint8
-	// Reason is the URI of an error.
+	// Reason is the error URI that says why the call was canceled, such as wamp.error.timeout.
 	Reason string
 }
 

@@ -25,6 +25,6 @@
 // fields. A new message field therefore goes into a frame field that its kind does not use yet, and its zero value must
 // select the behavior of older routers. A sender that depends on a new field checks the version of the link first.
 //
-// Routers are named by registry.Member.Hash, callees by their stamp, and calls by the number that the caller's
-// router has given them.
+// Frames identify routers by registry.Member.Hash, callees by the unique timestamp of their registration (the stamp), and
+// calls by the number that the caller's router has given them.
 package wire

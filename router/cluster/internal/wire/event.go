@@ -65,7 +65,8 @@ func (f *Frame) header() fanout.Header {
 	return fanout.Header{Position: f.seq, Queued: f.has(bitFirst), Confirm: f.has(bitThird)}
 }
 
-// Fragment carries the next part of a large payload. The fragments precede their Event or Keep frame in the same realm.
+// Fragment carries the next part of an event's large payload. All fragments are sent before the event itself, and are
+// matched with it by realm.
 type Fragment struct {
 	Realm string
 	// Total is the size of the whole payload.
@@ -107,8 +108,8 @@ func (f *Frame) Keep() Keep { return Keep(f.Event()) }
 // Delivered confirms the events of a realm to their sender, on the link that they came on.
 type Delivered struct {
 	Realm string
-	// Position is the flow-control position on the link (fanout.Header.Position) up to which the realm's events are
-	// confirmed.
+	// Position acknowledges all of the realm's events on this link up to the one whose flow-control header had this
+	// position.
 	Position uint64
 }
 

@@ -18,12 +18,13 @@ type Message interface {
 
 // Frame is a message of any kind, in the layout in which it is encoded. Its fields are named for their most common use.
 type Frame struct {
-	// Via is the connection whose reader sends the frame or has received it, or nil. It is not encoded.
+	// Via batches the writes of the goroutine that sends or has received the frame, if that goroutine reads a connection. It
+	// may be nil, and is not encoded.
 	Via  *backlog.Via
 	Kind Kind
 
 	reason    waiting.Reason
-	bits      uint8 // excludes bitNamed, which Append derives from procedure
+	bits      uint8 // boolean fields of the message; Append adds bitNamed if procedure has a name
 	flags     uint8
 	timeout   uint32
 	number    uint64
@@ -61,7 +62,8 @@ func (f *Frame) has(b uint8) bool { return f.bits&b != 0 }
 // Frame implements Message, so that a frame can be forwarded as it is.
 func (f Frame) Frame() Frame { return f }
 
-// Copy returns a deep copy of the frame without its Via, so that another goroutine can use it later.
+// Copy returns a deep copy of the frame, so that another goroutine can use it later. It omits Via, which belongs to the
+// current goroutine.
 func (f *Frame) Copy() *Frame {
 	c := *f
 	c.Via = nil

@@ -4,13 +4,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Load reports a callee's open calls and limit to the owner of a procedure that selects the least busy callee. The owner
+// Load reports a callee's open calls and limit to the router that chooses a procedure's least busy callee. That router
 // requests the first report by sending a Load in which Asker is set.
 type Load struct {
 	Procedure Procedure
-	// Asker identifies the router that requests a load report, which is the procedure's owner. It is 0 in a report.
+	// Asker identifies the router that requests a report of the callee's load. It is 0 in a report.
 	Asker uint64
-	// Turn identifies the callee, and the last call from the owner that Load includes.
+	// Turn identifies the callee, and the last forwarded call that the reported load includes.
 	Turn registry.Turn
 	Load registry.Load
 }

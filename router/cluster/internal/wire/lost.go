@@ -24,14 +24,14 @@ func (f *Frame) Lost() Lost {
 	return Lost{Router: f.origin, Calls: f.payload.Args}
 }
 
-// OpenCallsQuery asks a router which of the sender's calls are open there. A caller's router sends it after the owner that
-// forwarded those calls has lost a link. It is answered with OpenCalls.
+// OpenCallsQuery asks a router which of the sender's calls are open there. A caller's router sends it after Owner, the
+// router that forwarded those calls, has lost a link. It is answered with OpenCalls.
 type OpenCallsQuery struct {
 	Owner uint64
 	// Last is the highest call number that the query covers.
 	Last uint64
-	// LaterIfLinked is true if a receiver that is still linked to Owner must delay its answer, until everything in transit
-	// on that link has arrived or the link has broken.
+	// LaterIfLinked is true if a receiver that is still linked to the router that forwarded the calls must delay its answer,
+	// until everything in transit on that link has arrived or the link has broken.
 	LaterIfLinked bool
 }
 
@@ -45,7 +45,8 @@ func (f *Frame) OpenCallsQuery() OpenCallsQuery {
 	return OpenCallsQuery{Owner: f.origin, Last: f.number, LaterIfLinked: f.seq == 1}
 }
 
-// OpenCalls answers an OpenCallsQuery, and repeats its Owner and Last.
+// OpenCalls tells a caller's router which of its calls are open at the sender. It answers an OpenCallsQuery, and repeats
+// that query's Owner and Last.
 type OpenCalls struct {
 	Owner uint64
 	Last  uint64
@@ -79,9 +80,9 @@ func (f *Frame) Audit() Audit {
 	return Audit{Calls: f.payload.Args}
 }
 
-// Over answers an Audit with the calls that have ended for their callers.
+// Over tells a callee's router which of the calls that it has asked about in an Audit frame have ended for their callers.
 type Over struct {
-	// Calls lists the audited calls for which no caller waits any more.
+	// Calls lists the queried calls for which no caller waits any more.
 	Calls Numbers
 }
 

@@ -8,10 +8,10 @@ import (
 // has arrived; see package ordering.
 type Mark struct {
 	Number uint64
-	// ForAll is true if the receiver must forward the mark to all routers. As a procedure's owner, it may have forwarded the
-	// preceding calls to any of them.
+	// ForAll is true if the receiver must forward this marker to all routers. It has chosen the callees of the preceding
+	// calls, and may have forwarded those calls to any router.
 	ForAll bool
-	// Origin is the callers' router if another router has forwarded this frame as a procedure's owner. Otherwise it is 0.
+	// Origin is the callers' router if another router has forwarded this frame. Otherwise it is 0.
 	Origin uint64
 }
 
@@ -25,10 +25,10 @@ func (f *Frame) Mark() Mark {
 	return Mark{Number: f.number, ForAll: f.seq == 1, Origin: f.origin}
 }
 
-// MarkID identifies one of the ordering markers (Mark) that a router has sent behind its calls.
+// MarkID identifies a marker frame that a router has sent behind its calls, so that later calls can wait for its arrival.
 type MarkID struct {
-	// To is the hash of the router that the mark was sent to. Dealt is true if that router forwards the calls as their
-	// procedure's owner, so that the mark had ForAll set.
+	// To is the hash of the router that the marker was sent to. Dealt is true if that router chooses the callees and
+	// forwards the calls, and so forwards the marker to all routers.
 	To     uint64
 	Dealt  bool
 	Number uint64
@@ -40,7 +40,7 @@ type Marks string
 
 const markSize = 1 + 8 + 8
 
-// All yields the marks.
+// All decodes the list, and yields the ID of each marker frame.
 func (m Marks) All(yield func(MarkID) bool) {
 	for ; len(m) >= markSize; m = m[markSize:] {
 		b := []byte(m[:markSize])
@@ -51,7 +51,7 @@ func (m Marks) All(yield func(MarkID) bool) {
 	}
 }
 
-// With returns a copy of the list that ends with added, and omits any earlier mark for the same path.
+// With returns a copy of the list that ends with added, and omits any earlier marker for the same path between routers.
 func (m Marks) With(added MarkID) Marks {
 	b := make([]byte, 0, len(m)+markSize)
 	for id := range m.All {

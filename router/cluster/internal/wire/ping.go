@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// A Fence is a ping if the pingMask bits of its number equal pingMark. Link checks and barriers set one of the two
-	// higher bits, and the fences of package control are numbered from 1.
+	// Pings are encoded as Fence frames, and are recognized by the three highest bits of the frame's number: the bits in
+	// pingMask equal pingMark. Other uses of Fence either set one of the two highest bits, or count up from 1.
 	pingMark = 0b001 << 61
 	pingMask = 0b111 << 61
 )

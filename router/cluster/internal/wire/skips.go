@@ -9,8 +9,8 @@ import (
 // Skips is an encoded list of the callees that a call must not be offered to, each with the reason. The zero value is empty.
 type Skips []byte
 
-// The reasons for skipping a callee. They are encoded in the two highest bits of the callee's stamp. These bits are free,
-// because a stamp is a time in microseconds since 1970.
+// The reasons for skipping a callee. They are encoded in the two highest bits of the number that identifies the callee's
+// registration. These bits are free, because that number is a time in microseconds since 1970.
 const (
 	skipGone = iota
 	skipTried

@@ -47,7 +47,7 @@ func (f *Frame) CreditRequest() CreditRequest {
 	}
 }
 
-// Credit answers a CreditRequest, usually with the number of calls that may be sent.
+// Credit answers a router's request to send waiting calls to a callee, usually with the number of calls that may be sent.
 type Credit struct {
 	Procedure Procedure
 	Callee    uint64
@@ -83,7 +83,7 @@ type Recall struct {
 	Last uint64
 	// Origin is the callers' router.
 	Origin uint64
-	// To is the router at the end of the path. An owner on the way forwards the frame to it.
+	// To is the router at the end of the calls' path. An intermediate router forwards the frame to it.
 	To uint64
 }
 
@@ -105,7 +105,7 @@ type Recalled struct {
 	// Through is the first router of the path, and To the last one.
 	Through uint64
 	To      uint64
-	// Reason is waiting.NotOwner if the sender does not own the procedure, and 0 otherwise.
+	// Reason is 0 if the sender may choose the procedure's callees for the whole cluster, and waiting.NotOwner otherwise.
 	Reason waiting.Reason
 }
 

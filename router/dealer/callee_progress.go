@@ -44,7 +44,7 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 	if !cl.session.Open() {
 		return true, nil // the call ends with the session
 	}
-	if cl.session.Full() {
+	if cl.session.FullFor(d.Payload.Size()) {
 		return true, cluster.ErrBusy
 	}
 	payload, err := cl.convertSmall(nil, d.Payload)

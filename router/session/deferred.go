@@ -221,6 +221,11 @@ func (s *Session) ClientIsSlow() bool {
 	return s.conn.Full()
 }
 
+// FullFor reports whether a call with a payload of size bytes has to wait for room. Unlike Full, it counts that call in place
+// of the message that is being converted. Otherwise one large conversion would hold back the small calls behind it, and
+// later events would overtake them. Either way, only one message exceeds the connection's soft limit.
+func (s *Session) FullFor(size int) bool { return s.queue.Load().fullFor(size) || s.conn.Full() }
+
 // Congested reports whether senders of events should wait: the session is Full, or many events are queued for conversion or
 // compression. Calls use Full instead. If they waited for the queued events, later events would overtake them, although the
 // client has little to read.

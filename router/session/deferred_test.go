@@ -426,6 +426,20 @@ func TestDeferredCallsFillTheirCallee(t *testing.T) {
 	})
 }
 
+func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {
+	runLinked(t, converting, func(t *testing.T, l *linked) {
+		l.register(l.receiver, "echo", nil, l.echo)
+		l.subscribe(l.receiver, "news", nil)
+		release := session.HoldEncoders(t)
+		l.sender.StartCall("echo", "large", strings.Repeat("x", 300<<10)) // above outboundSoft
+		l.sender.StartCall("echo", "small")
+		l.must(l.sender.Tell("news", "event"))
+		time.Sleep(3 * time.Second)
+		release()
+		l.expect("1:large", "2:small", "event")
+	})
+}
+
 // The refusal needs the call's lock, which the waiting reader holds.
 func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 	runLinked(t, limited, func(t *testing.T, l *linked) {

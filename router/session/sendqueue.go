@@ -268,6 +268,15 @@ func (q *sendQueue) isRunning() bool { return q != nil && q.running.Load() }
 // may be nil.
 func (q *sendQueue) full() bool { return q != nil && q.check((*sendQueue).fullLocked) }
 
+// fullFor reports whether the queue is full, and would still be full if a message of size bytes replaced its first one. q may
+// be nil.
+func (q *sendQueue) fullFor(size int) bool {
+	return q != nil && q.check(func(q *sendQueue) bool {
+		out := q.session.output()
+		return q.fullLocked() && q.bytes-q.messages[0].cost()+size+out.Unread > out.SoftLimit
+	})
+}
+
 // farBehind reports whether the queued messages alone exceed the connection's soft limit. Conversion may multiply their
 // size, so they slow streams down sooner than messages in the connection's buffer do. q may be nil.
 func (q *sendQueue) farBehind() bool {

@@ -155,10 +155,18 @@ func (q *sendQueue) release(e *queuedMessage) {
 	}
 }
 
-// run sends the messages until the queue is empty.
+// run sends the messages until the queue is empty. Consecutive small events share a write to the socket.
 func (q *sendQueue) run(first *queuedMessage) {
 	var via backlog.Via
+	defer via.Flush()
+	batched := 0 // bytes of the events that wait for via.Flush
 	for e := first; e != nil; e = q.next() {
+		batched += e.size
+		joinsBatch := e.Type == wamp.Event && batched <= backlog.LinkWork
+		if !joinsBatch {
+			via.Flush()
+			batched = 0
+		}
 		if e.action != nil {
 			e.action()
 			continue
@@ -168,7 +176,9 @@ func (q *sendQueue) run(first *queuedMessage) {
 		} else {
 			e.finish(nil)
 		}
-		via.Flush()
+		if !joinsBatch {
+			via.Flush()
+		}
 	}
 }
 

@@ -58,6 +58,8 @@ type encodedEvent struct {
 	topic  wamp.Dict
 	buffer []byte // reusable storage for topic
 	frame  []byte // the EVENT for the current subscription; empty when it is not encoded yet
+	// frameCheck caches whether Autobahn|Python can read frame. It is reset whenever frame is encoded.
+	frameCheck contract.ReadabilityCheck
 	// detailsWithPosition caches the EVENT details that tell a subscriber where in the history to resume, namely at
 	// position. Most resumable subscriptions of a topic are at the same position, and share them.
 	detailsWithPosition wamp.Dict
@@ -192,8 +194,9 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 		if len(encoded.frame) == 0 {
 			d.fill(encoded, pattern)
 			encoded.frame = wamp.Append(encoded.frame, to.Format(), &d.m)
+			encoded.frameCheck = contract.ReadabilityCheck{}
 		}
-		err = to.SendEncodedVia(d.event.Via, encoded.frame)
+		err = to.SendSharedEvent(d.event.Via, encoded.frame, &encoded.frameCheck)
 	default:
 		d.fill(encoded, pattern)
 		err = to.SendVia(d.event.Via, &d.m)

@@ -34,3 +34,19 @@ func TestAutobahnGetsNoMessageThatEndsIt(t *testing.T) {
 		})
 	}
 }
+
+// Subscribers of one topic share the encoded event, and the result of its check.
+func TestOnlyAutobahnSubscribersSkipAnUnreadableEvent(t *testing.T) {
+	autobahn := autobahnClient(map[string]any{})
+	runLinked(t, autobahn, func(_ *testing.T, l *linked) {
+		for _, kind := range []clientKind{converting, autobahn, autobahn} {
+			l.subscribe(l.join(kind), "news", nil)
+		}
+		l.must(l.sender.Tell("news", "a"))
+		l.expect("a", "a", "a")
+		l.must(l.sender.Tell("news", "b", "\x00abc"))
+		l.expect("b")
+		l.must(l.sender.Tell("news", "c"))
+		l.expect("c", "c", "c")
+	})
+}

@@ -128,12 +128,16 @@ func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 
 // sendEncodedChecked is the slow path for sending an encoded message. The caller must have entered the sendGate, which this
 // function leaves.
-func (s *Session) sendEncodedChecked(via *backlog.Via, message []byte) error {
+func (s *Session) sendEncodedChecked(via *backlog.Via, message []byte, check *contract.ReadabilityCheck) error {
 	defer s.awaitQueueLimit(via, len(message)) // may block, so it must run after gate.leave
 	defer s.gate.leave()
 	if s.plainAutobahn.Load() {
-		if err := checkEncodedForAutobahn(s.format, message); err != nil {
-			return err
+		if !check.Done {
+			check.Err = checkEncodedForAutobahn(s.format, message)
+			check.Done = true
+		}
+		if check.Err != nil {
+			return check.Err
 		}
 	}
 	if !s.mustQueue(via, wamp.Event, len(message)) {

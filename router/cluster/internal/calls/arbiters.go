@@ -51,8 +51,8 @@ type arbiter struct {
 	// sharesTime is true if the procedure's queue.share was Time at the last check of the callee's capacity. The callee is
 	// then shared by running time instead of by number of calls.
 	sharesTime bool
-	// chargedCalls is the number of open calls whose running time counts toward the procedure's share of
-	// instanceConcurrency.
+	// chargedCalls is the number of the procedure's open calls whose running time is being measured, so that the session's
+	// procedures get equal time under their common limit, instanceConcurrency.
 	chargedCalls int
 }
 
@@ -64,8 +64,8 @@ func (s *arbiters) find(key calleeKey) *arbiter {
 	return a
 }
 
-// lockArbiter returns the arbiter that divides the capacity of the local callee key among the routers, with its mutex
-// locked. It creates the arbiter if needed.
+// lockArbiter returns the state that divides a local callee's capacity among the routers with waiting calls, with its mutex
+// locked. It creates the state if needed.
 func (x *Router) lockArbiter(key calleeKey) *arbiter {
 	s := &x.arbiters
 	a := s.find(key)
@@ -191,8 +191,8 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 	return why
 }
 
-// sendCreditRequest asks the router at for permission to send waiting calls to the callee that key identifies. If at is this
-// router, it returns the answer directly, and otherwise the zero value.
+// sendCreditRequest asks a callee's router (at) for permission to send waiting calls to the callee that key identifies. If
+// that is this router, it returns the answer directly, and otherwise the zero value.
 func (x *Router) sendCreditRequest(via *backlog.Via, at *registry.Member, key calleeKey, t waiting.CreditRequest) waiting.Credit {
 	if at == x.self {
 		return x.askArbiter(via, key, at, t)
@@ -201,8 +201,8 @@ func (x *Router) sendCreditRequest(via *backlog.Via, at *registry.Member, key ca
 	return waiting.Credit{}
 }
 
-// askArbiter records the request of the router from to send waiting calls to the local callee key, and redistributes that
-// callee's free capacity. It returns this router's own share, if any.
+// applyCreditRequest records a router's request to send waiting calls to the local callee that key identifies, and
+// redistributes that callee's free capacity. It returns this router's own share, if any.
 func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Member, t waiting.CreditRequest) waiting.Credit {
 	a := x.lockArbiter(key)
 	defer a.mu.Unlock()
@@ -258,8 +258,8 @@ func (x *Router) onCredit(via *backlog.Via, from *registry.Member, credit wire.C
 	x.useCredit(via, from, calleeKey{credit.Procedure.ID, credit.Callee}, credit.Credit)
 }
 
-// useCredit passes a permission to send calls to the callee key, granted by the router from, to the queue of waiting calls.
-// from may be this router. If the queue no longer exists, the request for capacity is withdrawn.
+// useCredit passes a permission to send calls to the queue that waits for it. key identifies the callee, and from is the
+// callee's router, which may be this one. If the queue no longer exists, the request for capacity is withdrawn.
 func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKey, credit waiting.Credit) {
 	if credit == (waiting.Credit{}) {
 		return

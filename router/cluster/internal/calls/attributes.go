@@ -14,8 +14,8 @@ import (
 // remove it. A router older than protocol.Attributes would not remove the caller's attributes. So it is sent attributes only
 // if every callee may see them.
 
-// guardAttributes removes the caller's attributes from request if the router to is an older release that could disclose them
-// to a callee which has not asked for them.
+// guardAttributes removes the caller's attributes from request if the destination router is an older release that could
+// disclose them to a callee which has not asked for them.
 func (x *Router) guardAttributes(request *wire.Request, to *registry.Member) {
 	if len(request.Details.Raw) == 0 || CallFlags(request.Flags)&Disclosed != 0 || to.Protocol.Load() >= protocol.Attributes {
 		return

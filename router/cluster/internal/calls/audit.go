@@ -13,7 +13,7 @@ import (
 )
 
 // A cancellation can be lost when a link breaks or a forwarding router fails, and a router that has crashed sends none. So
-// the callee's router audits its open invocations: it asks the callers' routers which of these calls have ended.
+// the callee's router looks for orphaned invocations: it asks the callers' routers which of its open calls have ended.
 
 // AuditInterval is the interval at which a router checks its open invocations for lost cancellations. It asks the caller's
 // router about each call that was open in two consecutive checks.

@@ -38,7 +38,7 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 	return lacks
 }
 
-// sendAtOnce is the fast path. It reports whether the call was sent or answered without a queue.
+// sendAtOnce tries to route a new call without queueing it. It reports whether the call was sent or answered.
 func (x *Router) sendAtOnce(r *routing) bool {
 	if !x.Alone {
 		// Hold the lock from the check for a queue until the call is sent. Otherwise a new queue that waits for the calls in
@@ -62,8 +62,8 @@ func (w *memoryWait) noteAbsence(absent bool, now time.Time) time.Duration {
 	return now.Sub(w.absent)
 }
 
-// attempt chooses a callee for a local caller's call, and sends the call to it. It returns the zero Verdict if the call was
-// sent or has failed, and otherwise why it must wait. It is used both for new calls and for calls that have waited.
+// attempt chooses a callee for a local caller's call, and sends the call to it. It returns the zero SendResult if the call
+// was sent or has failed, and otherwise why it must wait. It is used both for new calls and for calls that have waited.
 func (x *Router) attempt(r *routing) waiting.Verdict {
 	p := x.resolve(r)
 	v := registry.NoCallees

@@ -102,7 +102,7 @@ func (x *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *re
 	return waiting.Busy
 }
 
-// passOver makes the call r skip a callee that cannot accept it for the reason why. stamp identifies the callee's
+// skipCallee makes the call r skip a callee that cannot accept it for the given reason. stamp identifies the callee's
 // registration. It returns false instead if r must wait for that callee.
 func (r *routing) passOver(v *registry.CalleeList, stamp uint64, why waiting.Reason) bool {
 	switch {
@@ -141,7 +141,7 @@ func (r *routing) noCalleeReason(v *registry.CalleeList) waiting.Reason {
 	return waiting.Unreachable
 }
 
-// group returns the group of spec.traffic that gets the call.
+// group returns the index of the group of callees, in the traffic split of spec.traffic, that gets the call.
 func (r *routing) group(v *registry.CalleeList) int {
 	if !v.Divided() {
 		return registry.AllCallees

@@ -47,9 +47,8 @@ type Caller interface {
 	// Open reports whether an answer is still expected. It is not after the final answer, or if the
 	// call was canceled, timed out, or its caller has left.
 	Open() bool
-	// Sent sets the number of the call for Realm.Cancel and Realm.Continue. It is called when the
-	// call has been sent to another router or waits here. A call that is sent again gets another
-	// number.
+	// Sent stores the number by which the call can be canceled or continued (Realm.Cancel, Realm.Continue). It is called
+	// when the call has been sent to another router or is queued at this one. A call that is sent again gets another number.
 	Sent(call uint64)
 	// Room returns nil if the caller can accept more progressive results. Otherwise it returns a Waiter that blocks until
 	// the caller can.
@@ -108,8 +107,8 @@ const (
 	Disclosed
 	// LastAttempt is set if an idempotent call will not be retried if this attempt is lost.
 	LastAttempt
-	// Addressed is set if only the session named by contract.Caller.Addressee may get the call. The flag survives a refusal,
-	// because routers of every release return a call with all its flags.
+	// Addressed is set if the caller has named the one callee session that may get the call (contract.Caller.Addressee). The
+	// flag survives a refusal, because routers of every release return a call with all its flags.
 	Addressed
 )
 
@@ -136,8 +135,8 @@ type Delivery struct {
 	// budget. Role is the role of a caller on another router, or empty if it is unknown.
 	Must bool
 	Role []byte
-	// Reports is true if the callee must call Realm.Ended when a call of the registration ends, or its concurrency limit
-	// changes.
+	// Reports is true if the callee's load is tracked for the selection LeastBusy. The callee must then call Realm.Ended
+	// when a call of the registration ends, or its concurrency limit changes.
 	Reports bool
 	// Watched is true if the callee must record the call's outcome in a CalleeHealth, for outlier detection.
 	Watched bool
@@ -149,7 +148,8 @@ type Delivery struct {
 	procedure *registry.Procedure
 	called    string // the registered URI; Procedure returns it if URI is empty
 	key       uint64 // the hash of the call's routing key; see Call.Key
-	// number is the call's position in its queue if the callee returns it. It is 0 if no earlier call can be waiting.
+	// number is the sequence number by which the call is queued if the callee hands it back. It is 0 if no earlier call can
+	// be waiting.
 	number uint64
 	// record is the state needed to route the call again. It is zero if the caller is on another router.
 	record callRecord

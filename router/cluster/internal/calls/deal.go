@@ -29,8 +29,8 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 			return verdict
 		}
 	}
-	// If this router is listed as responsible for the procedure, let x.deal check that this is still valid, to avoid reading
-	// the clock twice.
+	// If this router is listed as responsible for the procedure, let x.dispatch check that this is still valid, to avoid
+	// reading the clock twice.
 	if p.Slot.Owner.Load() != x.self && x.OwnedEpoch(p.Slot) == 0 {
 		return waiting.Verdict{Reason: x.sendToOwner(p.Slot, r)}
 	}
@@ -50,7 +50,8 @@ func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint6
 	return r.rotate(p, func() waiting.Verdict { return x.dealTurn(p, r, &d) })
 }
 
-// ownerChoiceState holds the state that Router.deal keeps across its attempts to choose a callee.
+// dispatchState holds the state of one call across the attempts to choose its callee, at the router that chooses for the
+// whole cluster.
 type ownerChoiceState struct {
 	origin *registry.Member
 	call   uint64
@@ -194,8 +195,9 @@ func (x *Router) owns(procedure wamp.ID) bool {
 	return x.OwnedEpoch(&x.table.Slots[registry.SlotOf(procedure)]) != 0
 }
 
-// mayDeal reports whether this router may choose the procedure's next round-robin callee for the whole cluster. Unlike owns,
-// it stays true after a pause of this process, as long as no other router can have declared this router lost.
+// mayDispatch reports whether this router may choose the procedure's next round-robin callee for the whole cluster. Unlike
+// the method owns, it stays true after this process was suspended, as long as no other router can have declared this router
+// lost.
 func (x *Router) mayDeal(procedure wamp.ID) bool {
 	return x.table.DealingEpoch(&x.table.Slots[registry.SlotOf(procedure)], x.clock.Now()) != 0
 }

@@ -11,9 +11,10 @@
 //
 // Every router has the same list of callees. So for most policies the caller's router chooses the callee (choose.go) and
 // sends a wire.Call to the callee's router (deliver.go). Round-robin and LeastBusy need a single router that chooses, which
-// is called dealing: the call goes to the procedure's owner as a wire.Deal (deal.go), and from there to the callee's router
-// as a wire.Turn (turn.go). The callee's router refuses a turn from an earlier ownership epoch than it has accepted, so a
-// replaced owner chooses no callee. The wire.Answer always goes directly to the caller's router.
+// is called dispatching: the call goes to the procedure's owner as a wire.DispatchRequest (dispatch.go), and from there to
+// the callee's router as a wire.DispatchedCall (dispatched.go). The callee's router refuses a call from an earlier ownership
+// epoch than it has accepted, so a replaced owner chooses no callee. The wire.Answer always goes directly to the caller's
+// router.
 //
 // # One record, one answer
 //
@@ -71,11 +72,11 @@
 //
 // A goroutine takes locks in this order, and may leave any out:
 //
-//  1. audits.mu or invocationIndex.building
+//  1. orphanChecks.mu or invocationIndex.building
 //  2. realmQueues.mu, of one realm; the reader of a link only tries it
 //  3. Router.sending
 //  4. Procedure.RotationMu, of one procedure; it is released before the write (rotation.go)
-//  5. arbiters.mu, then arbiter.mu, then instance.mu
+//  5. arbiters.mu, then arbiter.mu, then instanceLimit.mu
 //  6. the locks of package ordering
 //  7. the locks of the dealer, in the methods of [Callee] and [Caller]
 //

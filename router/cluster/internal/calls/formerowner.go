@@ -19,7 +19,7 @@ import (
 type ownerLookup struct {
 	procedure wamp.ID
 	owner     *registry.Member
-	// old is true if the entry has not been used since the last ExpireOwnerLookups, so that the next run deletes it.
+	// stale is true if the entry has not been used since the last periodic cleanup, so that the next cleanup deletes it.
 	old bool
 }
 
@@ -33,9 +33,10 @@ func (x *Router) noteOwnerLookup(procedure wamp.ID, owner *registry.Member) {
 	}
 }
 
-// ExpireOwnerLookups forgets to which routers calls without a known callee were sent, unless another such call was sent
-// since its previous run. Otherwise these entries would keep departed routers in memory. The interval between runs must be
-// long enough for those calls to have arrived.
+// ExpireOwnerLookups is a periodic cleanup. A call without a known callee is sent to the router responsible for its
+// procedure, and that router is remembered to keep later calls in order. The method deletes the entries that were not used
+// since its previous run, or they would keep departed routers in memory. The interval between runs must be long enough for
+// those calls to have arrived.
 func (x *Router) ExpireOwnerLookups() {
 	for i := range x.ownerLookups {
 		last := &x.ownerLookups[i]
@@ -74,7 +75,7 @@ func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
 	return nil
 }
 
-// ownerDiffers reports whether a router other than from is now responsible for procedure.
+// ownerDiffers reports whether a router other than the given one is now responsible for procedure.
 func (x *Router) ownerDiffers(procedure wamp.ID, from *registry.Member) bool {
 	owner := x.table.Slots[registry.SlotOf(procedure)].Owner.Load()
 	return owner != nil && owner != from

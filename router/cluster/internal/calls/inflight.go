@@ -21,8 +21,8 @@ type openCall struct {
 	procedure wamp.ID
 	// at is the router that has the call. If the links to it break, the call is lost.
 	at *registry.Member
-	// forwarder is the router that chose the callee and forwarded the call to the router at, or nil. If the links between
-	// the two break, the call may not have arrived.
+	// forwarder is the router that chose the callee and forwarded the call to the callee's router, or nil. If the links
+	// between the two break, the call may not have arrived.
 	forwarder *registry.Member
 	// killed is true if the call was canceled with mode Kill, and awaits the callee's answer.
 	killed bool
@@ -92,8 +92,8 @@ func (o *openCalls) take(call uint64) (openCall, bool) {
 	return c, ok
 }
 
-// remove removes a call and returns it. Unlike with take, the session's later calls stay ordered behind it until
-// sentCall.End is called.
+// remove removes a call and returns it. The call still counts as in flight for the ordering of its session's later calls,
+// until its sentCall.End is called. The method take does both.
 func (o *openCalls) remove(call uint64) (openCall, bool) {
 	s := &o.shards[call%openShards]
 	s.Lock()
@@ -123,9 +123,9 @@ func (o *openCalls) each(f func(uint64, openCall)) {
 	}
 }
 
-// beginSend records a local caller's call as in flight to the router to, and completes request. The caller must then send
-// the frame, and call endSend with the result. The record is stored first because the answer can arrive at once. dealt is
-// true if the receiving router chooses the callee.
+// beginSend records a local caller's call as in flight to the given router, and completes request. It must be followed by
+// sending the frame, and by endSend with the result. The record is stored first because the answer can arrive at once.
+// receiverChooses is true if the receiving router chooses the callee.
 func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, dealt bool) {
 	x.guardAttributes(request, to)
 	request.Number = x.last.Add(1)
@@ -140,7 +140,7 @@ func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Membe
 	r.caller.Sent(request.Number)
 }
 
-// endSend finishes sending a call to the router to; sent is true if the link accepted the frame. It returns false if the
+// endSend finishes sending a call to another router; sent is true if the link accepted the frame. It returns false if the
 // call was not sent, and must be routed elsewhere.
 func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bool) bool {
 	if r.order != nil {

@@ -108,8 +108,9 @@ func (s *instances) release(a *arbiter) {
 	}
 }
 
-// lock locks the shared instanceConcurrency state while a admits calls or reserves capacity. room is how many more calls a's
-// callee accepts, and why is the reason if that is 0. lock returns both, adjusted to a's share of the limit.
+// lock locks the state of a session's shared instanceConcurrency limit, while one of its registrations (a) admits calls or
+// reserves capacity. room is how many more calls that registration accepts, and why is the reason if that is 0. lock returns
+// both, adjusted to the registration's share of the limit.
 func (in *instance) lock(a *arbiter, room int, why waiting.Reason) (int, waiting.Reason) {
 	in.mu.Lock()
 	own := in.update(a, why)

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// findKey sets the key of a call if its procedure selects callees by key.
+// findKey sets the call's routing key from its arguments if needed, for a procedure that selects callees by key.
 func (r *routing) findKey(v *registry.CalleeList) {
 	if v.Selection == registry.ByKey && r.skip.Key == 0 {
 		r.skip.Key = KeyHash(keyIn(r.payload, v.Key))

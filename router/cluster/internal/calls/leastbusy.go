@@ -30,8 +30,8 @@ type remoteLoad struct {
 	unreportedCalls []uint64
 }
 
-// balance sets up r.skip to choose the least busy callee, and returns p's balancer. It returns nil if p does not use
-// LeastBusy. RotationMu must be held.
+// prepareLeastBusy makes the call r prefer the least busy callee, and returns the table of p's callee loads. It returns nil
+// if p does not use LeastBusy. RotationMu must be held.
 func (x *Router) balance(p *registry.Procedure, r *routing) *balancer {
 	r.skip.Load = nil
 	r.skip.Order = nil
@@ -192,7 +192,7 @@ func (b *balancer) prune(p *registry.Procedure) {
 	}
 }
 
-// pruneBalanced removes the procedures that no longer exist from x.balanced.
+// pruneBalanced stops tracking callee loads for the LeastBusy procedures that no longer exist.
 func (x *Router) pruneBalanced() {
 	x.newBalancers.Store(0)
 	x.balanced.Each(func(id wamp.ID, p *registry.Procedure) {

@@ -12,10 +12,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// LinkDown fails the calls up to the number last that were at the router m when the links to m broke. Whether a callee has
-// received them is unknown. Calls that this router and m forwarded to each other may be lost as well, even if their callers
-// are on other routers. So LinkDown notifies all routers, and sends each the numbers of its open calls that were delivered
-// here.
+// LinkDown fails the calls that were at the router m when the links to m broke; last is the highest call number at that
+// time. Whether a callee has received them is unknown. Calls that this router and m forwarded to each other may be lost as
+// well, even if their callers are on other routers. So LinkDown notifies all routers, and sends each the numbers of its open
+// calls that were delivered here.
 func (x *Router) LinkDown(m *registry.Member, last uint64) {
 	m.LastLostCall.Store(last)
 	x.dropProgress(m)
@@ -94,8 +94,8 @@ func (x *Router) onOpenCallsQuery(from *registry.Member, query wire.OpenCallsQue
 	answer()
 }
 
-// onOpenCalls handles the answer to a wire.OpenCallsQuery: it fails the calls made before the query that have not arrived at
-// from.
+// onOpenCalls handles another router's list of this router's calls that are open there, which was requested after a link
+// broke. It fails the calls made before the request that have not arrived.
 func (x *Router) onOpenCalls(from *registry.Member, open wire.OpenCalls) {
 	owner := x.table.Member(open.Owner)
 	if owner != nil {
@@ -103,8 +103,8 @@ func (x *Router) onOpenCalls(from *registry.Member, open wire.OpenCalls) {
 	}
 }
 
-// cancelMissing fails the calls up to the number last that owner forwarded to the router at, unless they are listed in
-// present.
+// cancelMissing fails the calls that one router (owner) has forwarded to another (at), but that are not in present, the list
+// of the calls that have arrived. It ignores call numbers above last.
 func (x *Router) cancelMissing(at, owner *registry.Member, present wire.Numbers, last uint64) {
 	delivered := map[uint64]bool{}
 	for call := range present.All {
@@ -151,8 +151,8 @@ func (x *Router) answerLostLookup(c callRecord, text string) {
 	})
 }
 
-// lossPause is the back-off per earlier loss of a call, before the call is failed because its callee's router is
-// unreachable.
+// backoffPerLoss slows the retries of a call whose callee's router is unreachable. The error is delayed by this much for
+// each earlier attempt that was lost.
 const lossPause = 250 * time.Millisecond
 
 // answerUnreachable fails a call that was forwarded to a router which this router cannot reach. While a network partition
@@ -167,8 +167,9 @@ func (x *Router) answerUnreachable(caller Caller, losses int) {
 	x.clock.AfterFunc(min(time.Duration(losses)*lossPause, waiting.OrderWait), answer)
 }
 
-// mayHaveLost reports whether a link that call or its answer needs broke after the call began, and before this router
-// learned that owner forwarded it to m. In that case no other router will report the loss.
+// mayHaveLost reports whether a forwarded call, or its answer, may have been lost without any other router reporting it.
+// That is the case if a link on its route broke after the call began, but before this router learned the route. owner is the
+// forwarding router, and m the callee's router.
 func mayHaveLost(m *registry.Member, call uint64, owner *registry.Member) bool {
 	if !m.Up.Load() || call <= m.LastLostCall.Load() {
 		return true

@@ -19,9 +19,9 @@ type Order struct {
 	paths ordering.Session
 }
 
-// deliverBehind delivers a call that must not overtake its session's calls on other paths. behind lists the marker frames
-// that follow those calls. If one has not arrived, the callee holds the call until Callee.Release. number is the call's
-// number at its caller's router, or 0 if the call never left that router.
+// deliverInOrder delivers a call that must not overtake its session's earlier calls on other paths between routers. Marker
+// frames are sent after those calls, and the parameter behind lists them. If one has not arrived, the callee holds the call
+// until Callee.Release. number is the call's number at its caller's router, or 0 if the call never left that router.
 func (x *Router) deliverBehind(to Callee, d *Delivery, behind wire.Marks, number uint64) error {
 	origin := x.self
 	c, ok := d.Caller.(*remoteCaller)
@@ -39,7 +39,7 @@ func (x *Router) deliverBehind(to Callee, d *Delivery, behind wire.Marks, number
 	})
 }
 
-// minAwaitPause is the shortest pause between two checks of AwaitCalls.
+// minAwaitPause is the shortest polling interval while waiting for a session's earlier calls to reach their callees.
 const minAwaitPause = 100 * time.Microsecond
 
 // AwaitCalls blocks until a session's earlier calls of registration have reached the local callees or wait for capacity, for

@@ -25,7 +25,8 @@ type CalleeHealth struct {
 	// readmittedAt is when the last ejection ended. answered is true if the callee has answered a call since then.
 	readmittedAt time.Time
 	answered     bool
-	// period is incremented when an ejection ends. The outcomes of calls from an earlier period are ignored.
+	// endedEjections is incremented when an ejection ends. The outcomes of calls that were delivered before then are
+	// ignored.
 	period uint32
 	// nextErrorIsListed is true if the failure about to be recorded is an error listed in outlierDetection.errors.
 	nextErrorIsListed bool
@@ -36,13 +37,13 @@ type CalleeHealth struct {
 	// outlierDetection.errors.
 	unavailable bool
 
-	// publishing serializes the writes of the ejection to the cluster's registry, so that no late write follows the
-	// ejection's end. It is locked before mu. It guards until, the end time that was last written.
+	// publishMu serializes the writes of the ejection to the cluster's registry, so that no late write follows the
+	// ejection's end. It is locked before mu. It guards ejectedUntil, the end time that was last written.
 	publishing sync.Mutex
 	until      time.Time
 }
 
-// maxEjections bounds the exponent of the ejection time.
+// maxEjections caps the exponent of the back-off by which a callee that keeps failing is ejected for longer each time.
 const maxEjections = 30
 
 // Period returns the number of ejections that have ended. It must be read when a call is delivered, and passed with the
@@ -77,8 +78,9 @@ func (h *CalleeHealth) NoteListedError() {
 	h.nextErrorIsListed = true
 }
 
-// countUnlisted counts a consecutive failed call, or resets the count if its error is listed in outlierDetection.errors. It
-// reports whether this failure would eject the callee without that list. It must be called before fail.
+// countUnlisted counts consecutive failures other than the errors that the user has listed in outlierDetection.errors; a
+// listed error resets the count. It reports whether these failures alone now suffice to eject the callee. It must be called
+// before recordFailure.
 func (h *CalleeHealth) countUnlisted(period uint32, d *registry.OutlierDetection) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -24,10 +24,12 @@ func (p *progressiveCall) markTaken() {
 	}
 }
 
-// progressCheckInterval is how often a waiting piece checks whether its call is over.
+// progressCheckInterval is how often the next part of a progressive call, while it waits to be sent, checks whether the call
+// has ended.
 const progressCheckInterval = 100 * time.Millisecond
 
-// WaitRoom implements Waiter.
+// WaitRoom blocks until the callee has accepted the previous piece of the progressive call, for at most
+// progressCheckInterval.
 func (p *progressiveCall) WaitRoom(ctx context.Context) error {
 	timer := time.NewTimer(progressCheckInterval)
 	defer timer.Stop()
@@ -60,7 +62,7 @@ func (x *Router) Continue(call uint64, c *Call) Waiter {
 	if !ok {
 		return x.waitForNumber(call, c)
 	}
-	// The acknowledgement of the previous piece has set open.at to the callee's router.
+	// The acknowledgement of the previous piece has set open.currentRouter to the callee's router.
 	peer.Send(open.at, c.Via, wire.Piece{Number: call, Flags: uint8(c.Flags), Details: c.Details, Payload: c.Payload})
 	return nil
 }
@@ -83,7 +85,7 @@ func (x *Router) waitForNumber(call uint64, c *Call) Waiter {
 
 type untilClosed chan struct{}
 
-// WaitRoom implements Waiter.
+// WaitRoom blocks until the channel is closed or ctx is done.
 func (c untilClosed) WaitRoom(ctx context.Context) error {
 	select {
 	case <-c:
@@ -171,7 +173,7 @@ func (x *Router) dropProgress(m *registry.Member) {
 	})
 }
 
-// pause is a Waiter that blocks for RoutePause.
+// sleepWaiter is a Waiter that sleeps for one polling interval.
 type pause struct{ clock Clock }
 
 func (p pause) WaitRoom(ctx context.Context) error {

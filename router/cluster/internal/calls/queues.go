@@ -137,7 +137,8 @@ func (queues *realmQueues) post(input func()) {
 	}
 }
 
-// offer runs input under mu at once if the mutex is free, and otherwise defers it with post.
+// runOrPost runs the function input at once with the realm's queues locked, if the mutex is free. Otherwise it runs input
+// later on another goroutine.
 func (queues *realmQueues) offer(via *backlog.Via, input func()) {
 	if !queues.tryLock(via) {
 		queues.post(input)
@@ -181,7 +182,7 @@ func (x *Router) wait(r routing) Waiter {
 }
 
 // prepare marks r as queued, and returns the waiting.Call to add to a queue. r may still refer to the memory of its message,
-// so keep must be called afterwards to copy it.
+// so sendOrCopy must be called afterwards.
 func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	if r.wait == nil {
 		r.wait = queues.newWaitState(r)
@@ -333,8 +334,8 @@ func (queues *realmQueues) Recall(procedure wamp.ID, path waiting.Path, last uin
 	return peer.Send(path.Through, nil, recall)
 }
 
-// LiftBars ends the refusals with which this router keeps its own calls of procedure in order, for call numbers greater than
-// last. It implements waiting.Router.
+// AcceptCallsAfter makes this router accept its own calls of procedure again, if their numbers are greater than last. It has
+// been refusing them so that they do not overtake a refused call. It implements waiting.Router.
 func (queues *realmQueues) LiftBars(procedure wamp.ID, last uint64) {
 	queues.x.bars.Recall(queues.x.self.Hash, uint64(procedure), last)
 }

@@ -15,15 +15,15 @@ import (
 // That keeps the calls in order; see package waiting. This file starts and ends these refusals, and forwards and answers
 // wire.Recall frames.
 
-// sendLocks is a striped RWMutex. A call on the fast path holds one stripe for reading, from its check for a queue until it
-// is sent.
+// sendLocks is a striped RWMutex with which a new queue waits for the calls that are being sent without queueing. Such a
+// call holds one stripe for reading, from its check for a queue until it is sent.
 type sendLocks [8]struct {
 	sync.RWMutex
 	_ [40]byte // pads each mutex to a cache line
 }
 
-// lastSent waits for the calls that are on the fast path, and returns a new call number. Calls with a lower number have been
-// sent, and later calls will see the queues that exist now.
+// lastSent waits for the calls that are being sent without queueing, and returns a new call number. Calls with a lower
+// number have been sent, and later calls will see the queues that exist now.
 func (x *Router) lastSent() uint64 {
 	var last uint64
 	for i := range x.sending {
@@ -68,8 +68,8 @@ func (x *Router) onRecalled(via *backlog.Via, answer wire.Recalled) {
 	queues.offer(via, func() { queues.machine.Recalled(key, answer.Through, answer.To, answer.Last, owns) })
 }
 
-// raiseBar makes this router refuse the calls that follow the refused call number on the same path, so that they do not
-// overtake it.
+// refuseLaterCalls makes this router refuse the calls that follow a refused call on the same path, so that they do not
+// overtake it. number identifies the refused call.
 func (x *Router) raiseBar(way waiting.OrderKey, procedure wamp.ID, number uint64, why waiting.Reason) {
 	if x.bars.Raise(way, uint64(procedure), number, why, x.clock.Now()) {
 		x.expireBars()

@@ -26,9 +26,9 @@ type Call struct {
 	Details wamp.Dict
 	Payload wamp.Payload
 	Flags   CallFlags
-	// Must is true if a lack of memory must not delay the call: any copy of it is made even if that exceeds the budget
-	// Caller.Memory. It is set, for example, for retries and for the router's own calls, which cannot be held back by not
-	// reading from a client.
+	// Must is true if the call may be copied even if that exceeds the caller's memory budget. Normally the router stops
+	// reading from the client until memory is free. That is not possible for retries or for the router's own calls, for
+	// example.
 	Must bool
 	// MaxAttempts is how many times an idempotent call may be attempted. It is copied from Settings.
 	MaxAttempts uint8
@@ -48,8 +48,8 @@ type Call struct {
 	// Order preserves the order of the calls of a session. If it is nil, the order does not matter.
 	// Only the goroutine that makes the calls of the session may pass it, except to Realm.Retry.
 	Order *Order
-	// Settings holds the declared settings of an idempotent call. It is set before Describe is called, and must not be
-	// modified.
+	// Settings holds the settings that a WampProcedure or WampService declares for an idempotent call. It is set before
+	// Describe is called, and must not be modified.
 	Settings *callsettings.Settings
 
 	// wait records how long the call has waited for memory. It is nil until the call cannot be sent at once. It is a pointer
@@ -91,7 +91,8 @@ type callRecord struct {
 	name string
 	// order keeps the calls of the caller's session in order. It is nil if the order does not matter.
 	order *Order
-	// describe prepares the call for the callees' registration flags; it is Call.Describe.
+	// describe is the dealer's callback that adapts the call's details to the options with which the callees have
+	// registered, such as disclosing the caller; see Call.Describe.
 	describe func(*Call, registry.RegistrationFlags) (wamp.Dict, Waiter)
 	// progress is the flow control for the pieces of a progressive call. It is nil until such a call is sent to another
 	// router.
@@ -103,8 +104,8 @@ type callRecord struct {
 	key uint64
 	// lost is how often the call was lost with a callee.
 	lost int32
-	// trafficPosition determines the call's spec.traffic group; see registry.Skip.Position. It is assigned once, so a
-	// refused call keeps its group.
+	// trafficPosition is a number that selects the call's group of callees in the traffic split of spec.traffic; see
+	// registry.Skip.Position. It is assigned once, so a refused call keeps its group.
 	trafficPosition uint16
 	// described holds the callees' registration flags, such as DiscloseCaller, for which the call has already been prepared.
 	described registry.RegistrationFlags
@@ -159,7 +160,8 @@ func (c *callRecord) withState(state callState) callRecord {
 type waitState struct {
 	waiting.Call
 	queues *realmQueues
-	// cancelNumber is the number for Realm.Cancel while the call waits and is in allQueues.byNumber. Otherwise it is 0.
+	// cancelNumber is the number by which the call can be canceled while it is queued, and its key in allQueues.byNumber. It
+	// is 0 while the call is not in that index.
 	cancelNumber uint64
 	// left is closed when the call leaves its queue. It is nil unless a further piece of a progressive call is waiting for
 	// that.

@@ -35,22 +35,22 @@ func newRemoteCaller(x *Router, to *registry.Member, call uint64, flags CallFlag
 	return c
 }
 
-// Open implements Caller. The caller's router decides whether an answer is still expected.
+// Open always returns true, because only the caller's router knows whether an answer is still expected.
 func (c *remoteCaller) Open() bool { return true }
 
-// Sent implements Caller. A call from another router is not sent any further.
+// Sent does nothing, because a call from another router is not sent any further.
 func (c *remoteCaller) Sent(uint64) {}
 
-// Memory implements Caller. The caller's router counts its own copies.
+// Memory returns this router's budget for copies of frames. The caller's own budget is at the caller's router.
 func (c *remoteCaller) Memory() *budget.Budget { return c.x.Memory }
 
 // Role implements Caller. It returns nil, since only the caller's router knows the role.
 func (c *remoteCaller) Role() []byte { return nil }
 
-// Refusal implements Caller. The caller's router checks the permission.
+// Refusal always returns nil, because the caller's router checks the permission to call.
 func (c *remoteCaller) Refusal(string) *registry.Error { return nil }
 
-// Room implements Caller.
+// Room returns nil if the callee may send more progressive results, and otherwise a Waiter that blocks until it may.
 func (c *remoteCaller) Room() Waiter {
 	if c.to.Full() {
 		return *c.to.Link.Load()
@@ -61,7 +61,7 @@ func (c *remoteCaller) Room() Waiter {
 	return nil
 }
 
-// Answer implements Caller.
+// Answer sends a result or an error to the caller's router.
 func (c *remoteCaller) Answer(a *Answer) {
 	answer := wire.Answer{
 		Number:   c.call,

@@ -67,7 +67,7 @@ func (s *unsentReplies) first(to *registry.Member) unsentReply {
 	return s.byMember[to][0]
 }
 
-// dropFirst removes the oldest buffered reply for the router to, and returns the next one. It returns false if there is
+// dropFirst removes the oldest buffered reply for the given router, and returns the next one. It returns false if there is
 // none.
 func (s *unsentReplies) dropFirst(to *registry.Member) (unsentReply, bool) {
 	s.mu.Lock()

@@ -67,14 +67,15 @@ const (
 	// answerWindow is how many bytes of progressive results may be on their way to a caller on
 	// another router, or wait for it there. If there are more, the callee must wait.
 	answerWindow = 1 << 20
-	// answerOverhead is the number of bytes that a result takes of answerWindow in addition to its payload.
+	// answerOverhead is the number of bytes that flow control counts for each progressive result, in addition to its
+	// payload.
 	answerOverhead = 64
 	// maxResultAckBackoff is the longest pause before the caller's router checks again whether a slow
 	// caller has received its results.
 	maxResultAckBackoff = 50 * time.Millisecond
 )
 
-// count adds the size of the progressive result a to s.sent.
+// count adds the size of the progressive result a to the bytes that await acknowledgement.
 func (s *answerStream) count(c *remoteCaller, a *Answer) {
 	s.mu.Lock()
 	first := s.sent == 0
@@ -96,7 +97,7 @@ func (s *answerStream) room() Waiter {
 	return s
 }
 
-// WaitRoom implements Waiter.
+// WaitRoom blocks until the next acknowledgement, if too many bytes of progressive results are unacknowledged.
 func (s *answerStream) WaitRoom(ctx context.Context) error {
 	s.mu.Lock()
 	if s.sent-s.taken < answerWindow {
@@ -182,5 +183,5 @@ func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t 
 	}
 }
 
-// Origin returns the router of the caller, and the number that Caller.Sent received there.
+// Origin returns the name of the caller's router, and that router's number for the call.
 func (c *remoteCaller) Origin() (replica string, call uint64) { return c.to.Replica, c.call }

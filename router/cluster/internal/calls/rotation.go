@@ -63,8 +63,8 @@ func (r *routing) leaveRotation(p *registry.Procedure) {
 	r.converted = nil
 }
 
-// rotate runs choice, which picks a round-robin callee, with RotationMu held. It repeats choice if that had to release the
-// mutex before the call had a callee.
+// chooseUnderLock calls the given function, which picks a round-robin callee, with the procedure's round-robin mutex held.
+// It calls it again if the function had to release the mutex before the call had a callee.
 func (r *routing) rotate(p *registry.Procedure, choice func() waiting.Verdict) waiting.Verdict {
 	defer r.leaveRotation(p)
 	for {

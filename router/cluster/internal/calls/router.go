@@ -36,15 +36,17 @@ type Router struct {
 	open    openCalls
 	queued  allQueues
 	sending sendLocks
-	// ownerLookups holds, for each hash bucket of procedures, the last procedure whose call was sent to the owning router
-	// because this router knew no callee; see formerowner.go.
+	// ownerLookups remembers where calls without a known callee were sent, so that later calls do not overtake them. Such
+	// calls go to the router responsible for the procedure. There is one entry, the latest, per hash bucket of procedures;
+	// see formerowner.go.
 	ownerLookups [registry.SlotCount]atomic.Pointer[ownerLookup]
 
 	// State for the procedures whose callees this router chooses for the whole cluster.
 
 	// balanced holds the procedures whose loads are tracked for LeastBusy. It may also contain procedures that were removed.
 	balanced registry.Shards[wamp.ID, *registry.Procedure]
-	// newBalancers counts the additions to balanced since the last pruneBalanced.
+	// newBalancers counts the procedures whose LeastBusy load tracking has begun since removed procedures were last cleaned
+	// up.
 	newBalancers atomic.Int64
 
 	// State for local callees.

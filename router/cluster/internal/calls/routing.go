@@ -41,9 +41,9 @@ type routing struct {
 	original *Call
 	// via batches the writes of the current goroutine if that reads a connection, and is otherwise nil.
 	via *backlog.Via
-	// role is the caller's role, behind identifies the earlier calls that must arrive first, and number is the call's number
-	// at its caller's router. They are zero unless the call came in a wire.Request. If a local callee hands the call back,
-	// number is Delivery.number.
+	// role is the caller's role, waitFor identifies the earlier calls that must arrive first, and number is the call's
+	// number at its caller's router. They are zero unless the call came from another router. If a local callee hands the
+	// call back, number is the sequence number by which it is queued.
 	role   []byte
 	behind wire.Marks
 	number uint64
@@ -124,8 +124,8 @@ func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
 	}
 }
 
-// describeFor lets the caller's dealer prepare the call for those registration flags, such as DiscloseCaller, for which it
-// has not done so yet. It returns a Waiter if the call cannot be sent yet.
+// prepareForFlags lets the caller's dealer adapt the call to the options with which callees have registered, such as
+// DiscloseCaller. It skips the flags that were handled before. It returns a Waiter if the call cannot be sent yet.
 func (r *routing) describeFor(flags registry.RegistrationFlags, settings *callsettings.Settings) Waiter {
 	missing := flags &^ r.described
 	if missing == 0 || r.describe == nil {

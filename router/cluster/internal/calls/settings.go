@@ -39,7 +39,8 @@ func (x *Router) describeForCallees(r *routing, p *registry.Procedure, v *regist
 	return r.describeFor(flags, settings)
 }
 
-// sentOnce are the settings of a call that is not idempotent, although other calls of its pattern are.
+// noRetrySettings are the settings for a call that must not be retried, although other URIs that match the same pattern
+// registration are idempotent.
 var sentOnce = &callsettings.Settings{MaxAttempts: 1}
 
 // patternSettings returns the settings for a call of the pattern p, some of whose calls are idempotent. It allocates only if

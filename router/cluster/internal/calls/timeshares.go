@@ -26,8 +26,8 @@ func (a *arbiter) chargeRouters(x *Router, callee contract.Callee) {
 	}, x.clock.Now())
 }
 
-// isCharged reports whether a still accounts for the time of running calls, so that it must be kept even if no call waits.
-// a.mu must be held.
+// measuresRunningCalls reports whether the running time of calls at this callee is still being measured for fair sharing. If
+// so, the arbiter must be kept even if no call waits. a.mu must be held.
 func (a *arbiter) isCharged() bool { return a.Charges() || a.chargedCalls > 0 }
 
 // chargeProcedure updates how much of the callee session's time a's procedure has used. Time is tracked for all procedures

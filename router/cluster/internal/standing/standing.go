@@ -57,12 +57,12 @@ type Standing struct {
 	// Declared is true if the procedure is declared with failover, and Exclusive if it has failover.exclusive.
 	Declared  bool `cbor:"2,keyasint,omitempty"`
 	Exclusive bool `cbor:"3,keyasint,omitempty"`
-	// Instance is the callee's instance name. Identity is a hash of that name and the principal. It is 0 if there is no
-	// name, and while an older callee has the same hash. In a service that routes calls by a key, it is derived from the
-	// session id in those cases.
+	// Instance is the callee's instance name. Identity is a hash of that name and the principal, by which routers recognize
+	// the instance across sessions. The hash is 0 if there is no name, and while an older callee has the same hash. In a
+	// service that routes calls by a key, it is derived from the session id in those cases.
 	Instance string `cbor:"4,keyasint,omitempty"`
 	Identity uint64 `cbor:"5,keyasint,omitempty"`
-	// Principal holds the role and the authid that are hashed into Identity.
+	// Principal holds the callee's role and authid. Together with the instance name, they identify the instance.
 	Principal string `cbor:"40,keyasint,omitempty"`
 	// Rank is higher for callees that are more preferred as the active callee, and negative for a standby that keeps
 	// failing. Settled is true once a preferred callee has been healthy for failover.failbackAfter, so that it may take over
@@ -70,7 +70,8 @@ type Standing struct {
 	// cluster, and when it yields to another active callee after a partition.
 	Rank    int  `cbor:"6,keyasint,omitempty"`
 	Settled bool `cbor:"7,keyasint,omitempty"`
-	// Returns is true if the callee keeps its position in the order of succession when its router makes it reconnect.
+	// Returns is true if the callee keeps its position in the order in which standbys take over, when its router makes it
+	// reconnect.
 	Returns bool `cbor:"8,keyasint,omitempty"`
 
 	// Left is true if the registration has ended. It stays listed until the callee has finished its calls. Away is true if
@@ -129,8 +130,8 @@ type Tenure struct {
 	// callee takes over. Both apply in phase HandedOver.
 	Successor uint64 `cbor:"16,keyasint,omitempty"`
 	Handover  Cause  `cbor:"17,keyasint,omitempty"`
-	// Horizon is the highest registration sequence number that was considered when the callee became active. Callees with a
-	// later position are treated as newly registered.
+	// Horizon tells apart the callees that registered before and after this callee became active. It is the highest
+	// registration sequence number that the election considered.
 	Horizon uint64 `cbor:"18,keyasint,omitempty"`
 	// Pinned is true if a switchover chose the callee. A preferred callee then replaces it only if it registered after the
 	// switchover; see Horizon.
@@ -145,12 +146,13 @@ type Tenure struct {
 	// Callbacks is true if calls from other services are still delivered while a handover holds back the callee's other
 	// calls (phase Finishing, or Standing.Paused).
 	Callbacks bool `cbor:"22,keyasint,omitempty"`
-	// Idle applies while the callee finishes its calls because an edit moves procedures between services. It is true if the
-	// callee only waits for the other affected active callees to stop: it has no open calls, or one of those callees blocks
-	// them. Routers with link protocol 6 do not set it.
+	// Idle is used when a configuration change moves procedures between services, so that the active callees of all those
+	// services must stop. It is true if this callee only waits for the others: it has no open calls, or one of those callees
+	// blocks them. Routers with link protocol 6 do not set it.
 	Idle bool `cbor:"28,keyasint,omitempty"`
-	// RunsOut is true if an edit that moves procedures between services is waiting for this active callee's long-running
-	// calls. The other affected active callees should then keep serving too. Routers of 0.5.0 do not set it.
+	// RunsOut is true if a configuration change that moves procedures between services is postponed until this active
+	// callee's long-running calls end. The active callees of the other affected services should then keep serving too.
+	// Routers of 0.5.0 do not set it.
 	RunsOut bool `cbor:"32,keyasint,omitempty"`
 }
 

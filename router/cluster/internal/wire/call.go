@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Request is a call with its content. It is the common part of the frames that carry a call between routers: Call, Deal,
-// Turn and Refused.
+// Request is a call with its content. It is the common part of the frames that carry a call between routers: Call,
+// DispatchRequest, DispatchedCall and Refused.
 type Request struct {
 	// Number identifies the call at its caller's router.
 	Number    uint64
@@ -203,7 +203,7 @@ func (f *Frame) Refusal(why waiting.Reason) Frame {
 func (f *Frame) Refused() Refused {
 	r := Refused{Reason: f.reason, Callee: f.stamp}
 	r.read(f)
-	if f.seq == 0 { // only a refused Turn frame has a seq, and its f.epoch does not hold the key
+	if f.seq == 0 { // only a refused DispatchedCall has a seq, and its f.epoch does not hold the key
 		r.Key = f.epoch
 	}
 	return r

@@ -105,7 +105,7 @@ func (k Keep) Frame() Frame {
 // Keep returns the content of a frame of KindKeep.
 func (f *Frame) Keep() Keep { return Keep(f.Event()) }
 
-// Delivered confirms the events of a realm to their sender, on the link that they came on.
+// EventsAck acknowledges a realm's events to the router that sent them, on the link that they came on.
 type Delivered struct {
 	Realm string
 	// Position acknowledges all of the realm's events on this link up to the one whose flow-control header had this
@@ -123,7 +123,7 @@ func (f *Frame) Delivered() Delivered {
 	return Delivered{Realm: f.realm, Position: f.seq}
 }
 
-// Slow goes to a publisher's router while the sender has a slow subscriber of a topic.
+// SlowSubscriber tells a publisher's router that the sender has a subscriber that cannot keep up with the events of a topic.
 type Slow struct {
 	Realm string
 	Topic string
@@ -141,7 +141,7 @@ func (f *Frame) Slow() Slow {
 	return Slow{Realm: f.realm, Topic: f.text, OthersKeepUp: f.has(bitFirst)}
 }
 
-// SlowOver withdraws a Slow frame: the sender no longer has a slow subscriber of the topic.
+// SlowSubscriberCleared tells a publisher's router that the sender no longer has a slow subscriber of the topic.
 type SlowOver struct {
 	Realm string
 	Topic string

@@ -1,6 +1,6 @@
 package wire
 
-// Fence asks the receiver to answer with Fenced when it has handled all earlier frames of the sender.
+// Fence asks the receiver to answer with FenceAck when it has handled all earlier frames of the sender.
 type Fence struct {
 	Number uint64
 }
@@ -15,7 +15,7 @@ func (f *Frame) Fence() Fence {
 	return Fence{Number: f.number}
 }
 
-// Fenced answers the Fence with the same number.
+// FenceAck confirms that a router has handled all frames that preceded the Fence frame with the same number.
 type Fenced struct {
 	Number uint64
 }

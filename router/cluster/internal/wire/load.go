@@ -5,7 +5,7 @@ import (
 )
 
 // Load reports a callee's open calls and limit to the router that chooses a procedure's least busy callee. That router
-// requests the first report by sending a Load in which Asker is set.
+// requests the first report by sending a Load in which Requester is set.
 type Load struct {
 	Procedure Procedure
 	// Asker identifies the router that requests a report of the callee's load. It is 0 in a report.

@@ -46,7 +46,7 @@ func (f *Frame) OpenCallsQuery() OpenCallsQuery {
 }
 
 // OpenCalls tells a caller's router which of its calls are open at the sender. It answers an OpenCallsQuery, and repeats
-// that query's Owner and Last.
+// that query's Owner and LastCall.
 type OpenCalls struct {
 	Owner uint64
 	Last  uint64
@@ -80,7 +80,7 @@ func (f *Frame) Audit() Audit {
 	return Audit{Calls: f.payload.Args}
 }
 
-// Over tells a callee's router which of the calls that it has asked about in an Audit frame have ended for their callers.
+// EndedCalls answers an EndedCallsQuery. It tells a callee's router which of the queried calls have ended for their callers.
 type Over struct {
 	// Calls lists the queried calls for which no caller waits any more.
 	Calls Numbers

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 )
 
-// Mark is a marker that a router sends behind its calls on one path. Later calls on other paths are delivered only after it
-// has arrived; see package ordering.
+// OrderMarker is a frame that a router sends behind its calls on one path between routers. Later calls on other paths are
+// delivered only after it has arrived; see package ordering.
 type Mark struct {
 	Number uint64
 	// ForAll is true if the receiver must forward this marker to all routers. It has chosen the callees of the preceding
@@ -27,7 +27,7 @@ func (f *Frame) Mark() Mark {
 
 // MarkID identifies a marker frame that a router has sent behind its calls, so that later calls can wait for its arrival.
 type MarkID struct {
-	// To is the hash of the router that the marker was sent to. Dealt is true if that router chooses the callees and
+	// To is the hash of the router that the marker was sent to. Forwarded is true if that router chooses the callees and
 	// forwards the calls, and so forwards the marker to all routers.
 	To     uint64
 	Dealt  bool
@@ -51,7 +51,8 @@ func (m Marks) All(yield func(MarkID) bool) {
 	}
 }
 
-// With returns a copy of the list that ends with added, and omits any earlier marker for the same path between routers.
+// With returns a copy of the list with the given marker appended, and without any earlier marker for the same path between
+// routers.
 func (m Marks) With(added MarkID) Marks {
 	b := make([]byte, 0, len(m)+markSize)
 	for id := range m.All {

@@ -15,12 +15,12 @@ const (
 // pingPadding makes a large ping bigger than an Ethernet jumbo frame.
 var pingPadding = strings.Repeat(" ", 10<<10)
 
-// Ping shows that the connection for calls works, and measures its round trip. It is encoded as a Fence, and its answer as
-// a Fenced, so every release answers it.
+// Ping shows that the connection for calls works, and measures its round trip. It is encoded as a Fence, and its answer as a
+// FenceAck, so every release answers it.
 type Ping struct {
 	// Sent is when the ping was sent, measured from the time at which the link came up at the pinging router.
 	Sent time.Duration
-	// Large is true if the frame is padded with pingPadding. Routers before 0.9.0 do not pad their answer.
+	// Large is true if the frame is padded to exceed an Ethernet jumbo frame. Routers before 0.9.0 do not pad their answer.
 	Large bool
 	// Answer is set in the answer, which repeats the other fields.
 	Answer bool

@@ -14,7 +14,8 @@ type Procedure struct {
 	// Name is the zero value if it is not known.
 	Name registry.ProcedureKey
 
-	// found caches the procedure that UseLocalID found in the receiver's registry, or is nil. It saves Find a second lookup.
+	// cached is the procedure's entry in the receiving router's registry, if it was found when the frame arrived, or nil. It
+	// saves a second lookup.
 	found *registry.Procedure
 }
 

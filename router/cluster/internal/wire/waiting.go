@@ -75,8 +75,9 @@ func (f *Frame) Credit() Credit {
 	}
 }
 
-// Recall is sent behind a procedure's calls in flight on one path. Its answer shows that each of them has been delivered or
-// returned. It also makes the routers on the path accept later calls again; see waiting.Bars.
+// PathProbe is sent behind a procedure's calls in flight on one path between routers. Its answer shows that each of them has
+// been delivered or sent back. It also ends the refusals with which routers on the path keep later calls from overtaking a
+// refused call; see waiting.OrderGuard.
 type Recall struct {
 	Procedure Procedure
 	// Last is larger than the numbers of the calls in flight, and smaller than the numbers of later calls.
@@ -97,8 +98,8 @@ func (f *Frame) Recall() Recall {
 	return Recall{Procedure: f.procedure, Last: f.number, Origin: f.origin, To: f.stamp}
 }
 
-// Recalled answers a Recall. It tells the callers' router directly that its calls on one path were all delivered or
-// returned.
+// PathProbeAck answers a PathProbe. It tells the callers' router directly that its calls on one path were all delivered or
+// sent back.
 type Recalled struct {
 	Procedure Procedure
 	Last      uint64

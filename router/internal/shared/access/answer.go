@@ -16,9 +16,11 @@ type Answer struct {
 	Err error
 
 	options wamp.Dict // the request's options, for asking the authorizer again; see keptOptions
-	// realmGeneration identifies the last invalidation of the realm's authorizer answers before this answer was requested.
+	// realmGeneration is the version number that the realm's authorizer answers had when this answer was requested.
+	// Invalidating them changes the number, and so marks this answer as stale.
 	realmGeneration uint64
 	// sessionGeneration is how often the session's authorizer answers had been invalidated when this answer was requested.
+	// The answer is stale once that count has grown.
 	sessionGeneration uint64
 	cache             bool
 	until             time.Time // when the cached answer expires; zero if it lasts for the session

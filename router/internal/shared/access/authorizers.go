@@ -29,9 +29,9 @@ type Authorizers struct {
 	logLimit loglimit.Limit
 	open     opencalls.Limits
 
-	// cleared maps a realm's name to a sequence number, an *atomic.Uint64, that changes whenever the answers of its
-	// authorizers are invalidated. Numbers are never reused, so that no invalidated answer becomes current again after
-	// Forget.
+	// generations maps a realm's name to a version number, an *atomic.Uint64, that changes whenever the answers of its
+	// authorizers are invalidated. Numbers are never reused, so that no invalidated answer becomes valid again after the
+	// realm's entry was deleted.
 	cleared   sync.Map
 	lastClear atomic.Uint64
 	// absent is the set of authorizers that stayed unreachable for a whole Timeout and have not answered since. Requests do

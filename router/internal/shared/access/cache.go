@@ -28,10 +28,12 @@ func (c *Cache) Drop() {
 	c.answers = nil
 }
 
-// Dropped reports whether Drop has invalidated a. It returns false if a is nil.
+// Dropped reports whether the session's authorizer answers were invalidated after the answer a was requested. It returns
+// false if a is nil.
 func (c *Cache) Dropped(a *Answer) bool { return a != nil && a.sessionGeneration != c.drops.Load() }
 
-// Fill calls ask and returns its answer. It caches the answer if the authorizer allows caching.
+// Fill gets the authorizer's answer to q by calling the function ask, and returns it. It caches the answer if the authorizer
+// allows caching.
 func (c *Cache) Fill(q *Question, ask func() *Answer) *Answer {
 	drops := c.drops.Load()
 	a := ask()
@@ -40,7 +42,7 @@ func (c *Cache) Fill(q *Question, ask func() *Answer) *Answer {
 	return a
 }
 
-// Get returns the cached answer of the authorizer by for r, or nil if there is none or it has expired. See also
+// Get returns the given authorizer's cached answer to the request r, or nil if there is none or it has expired. See also
 // [Authorizers.Current].
 func (c *Cache) Get(by auth.Authorizer, r Request) *Answer {
 	c.mu.Lock()

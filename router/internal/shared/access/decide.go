@@ -86,8 +86,9 @@ type Grant struct {
 	Answer *atomic.Pointer[Answer]
 }
 
-// CallContinues reports whether an open call of procedure may continue after its caller's role has changed from before to
-// now. If now needs an authorizer, the call continues only if the same authorizer has allowed it.
+// CallContinues reports whether an open call of procedure may continue after its caller's role has changed. The parameters
+// before and now are the old and the new role. If the new role needs an authorizer, the call continues only if the same
+// authorizer has allowed it.
 func CallContinues(before, now *auth.Role, procedure string) bool {
 	r := Request{Action: auth.Call, URI: procedure}
 	var answer *Answer
@@ -97,9 +98,9 @@ func CallContinues(before, now *auth.Role, procedure string) bool {
 	return Decide(now, r, answer).Allows(auth.Call)
 }
 
-// CallOfRoleContinues reports whether an open call may continue after its caller's role has changed from before to now, if
-// the caller's authid and attributes are unknown. It returns true only if the call could continue for every client that was
-// allowed to make it.
+// CallOfRoleContinues reports whether an open call may continue after its caller's role has changed, if the caller's authid
+// and attributes are unknown. The parameters before and now are the old and the new role. It returns true only if the call
+// could continue for every client that was allowed to make it.
 func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 	call := Request{Action: auth.Call, URI: procedure}
 	continues := false
@@ -128,8 +129,9 @@ func RefusesAll(role *auth.Role, r Request) bool {
 	return true
 }
 
-// candidateClients yields the pairs of authid and attribute value with which the placeholders of roles can match r. It also
-// yields dummy pairs that represent all other clients.
+// candidateClients yields the clients to test in order to decide r for a whole role, as pairs of authid and attribute value.
+// Permissions can contain placeholders for these two. So it yields the values with which a permission can match r, and dummy
+// pairs that represent all other clients.
 func candidateClients(r Request, roles ...*auth.Role) iter.Seq2[string, ownuris.Value] {
 	var values []string
 	for _, role := range roles {

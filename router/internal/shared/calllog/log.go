@@ -74,7 +74,7 @@ type Call struct {
 	// TimedOutWaiting is true if the call timed out while it was waiting for a callee.
 	TimedOutWaiting bool
 	// AddresseeWithdrawn is true if the call was addressed to a specific callee that is drained or has left. That says
-	// nothing about the health of the pool, so the call is listed but raises no problem.
+	// nothing about the health of the other callees, so the call is listed, but is not reported as a problem.
 	AddresseeWithdrawn bool
 }
 
@@ -105,8 +105,8 @@ type groupSet struct {
 	linesUntil time.Time
 }
 
-// familyKey identifies a family: all call groups of one declared procedure, or all call groups of a realm's undeclared
-// procedures.
+// scopeKey identifies a declared procedure, or all undeclared procedures of a realm. Groups of logged calls are counted per
+// key, so that a full log can evict from the key with the most groups.
 type familyKey struct {
 	realm    string
 	declared Pattern
@@ -142,7 +142,7 @@ type sample struct {
 	timedOutWaiting bool
 }
 
-// newest returns the call that came n calls before the last one.
+// newest returns a recent call of the group: the latest if n is 0, the one before it if n is 1, and so on.
 func (g *group) newest(n uint64) *sample { return &g.latest[(g.count-1-n)%view.CallsPerGroup] }
 
 // Add records a failed or slow call, and may write a rate-limited log line about it. l may be nil.

@@ -28,11 +28,12 @@ func (c *Callee) calls() uint64 {
 	return counts.Count
 }
 
-// Run is a recent series of calls, most of which one callee has rejected; see view.Rejections.
+// Run is a streak of recent calls in which one callee has mostly answered with standard WAMP errors, such as
+// wamp.error.invalid_argument; see view.Rejections.
 type Run struct {
 	Callee
 	view.Rejections
-	// Ended is the number of calls that had ended at the callee when Runs was called.
+	// Ended is the callee's total number of ended calls, at the time when Log.Runs returned this value.
 	Ended uint64
 }
 
@@ -65,7 +66,8 @@ func (l *Log) AddRejection(by Callee, errorURI string, recent uint64) {
 	run.Add(keep(run.Error, errorURI), by.calls(), recent, time.Now())
 }
 
-// Runs returns the ongoing series of rejected calls, one per callee, in no order. It drops the series that have ended.
+// Runs returns, in no order, each callee's ongoing streak of calls that it has mostly rejected with errors such as
+// wamp.error.invalid_argument. It forgets the streaks that have ended.
 func (l *Log) Runs() []Run {
 	l.rejections.mu.Lock()
 	defer l.rejections.mu.Unlock()

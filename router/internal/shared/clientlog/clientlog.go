@@ -23,7 +23,7 @@ type Log struct {
 	endings, refusals, renewals, throttled loglimit.Limit
 }
 
-// Event logs message at l.Level, unless the rate limiter limit suppresses it.
+// Event logs message at l.Level, unless the given rate limiter suppresses it.
 func (l *Log) Event(limit *loglimit.Limit, message string, attributes func() []any) {
 	limit.Log(l.Logger, l.Level, message, attributes)
 }

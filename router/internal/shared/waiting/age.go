@@ -11,24 +11,26 @@ import (
 // slightly younger calls, but not before older ones.
 
 const (
-	// sampleInterval is the minimum time between two samples of the highest Call.Position.
+	// sampleInterval is the minimum time between two samples of the highest sequence number among the queued calls.
 	sampleInterval = 10 * time.Millisecond
-	// maxSamples is the number of samples at which a timeline drops some of its older samples, to limit its memory.
+	// maxSamples is how many pairs of time and call sequence number are kept before some of the older pairs are dropped, to
+	// limit memory.
 	maxSamples = 2048
-	// samplePrecision controls the thinning of a timeline: a sample is kept only if the gap since the previous kept sample
-	// is at least its age divided by samplePrecision.
+	// samplePrecision sets the resolution to which old samples of the calls' sequence numbers are thinned out. A sample is
+	// kept only if the gap since the previous kept sample is at least its age divided by samplePrecision.
 	samplePrecision = 100
 )
 
-// timeline maps past times to the highest Call.Position at each time, so that a call can be ranked by its start time.
+// positionHistory maps past times to the highest sequence number (Call.Position) of the calls queued by then. Queues are
+// sorted by that number, so this lets a call that began at another router be inserted according to its age.
 type timeline struct {
-	// samples is sorted both by time and by position.
+	// samples holds pairs of a time and the highest call sequence number at that time. Both values ascend.
 	samples []sample
-	// highest is the highest Call.Position recorded so far.
+	// highest is the highest sequence number of any call queued so far.
 	highest uint64
-	// lastRanked is when the method rank was last called. Dropping samples raises its results, which could reorder one
-	// caller's calls. So no sample is dropped for OrderWait afterwards, while other routers may still hand back that
-	// caller's earlier calls.
+	// lastRanked is when the start time of a call from a stopping router was last converted to a sequence number. Dropping
+	// samples raises the results of that conversion, which could reorder one caller's calls. So no sample is dropped for
+	// OrderWait afterwards, while other routers may still hand back that caller's earlier calls.
 	lastRanked time.Time
 }
 
@@ -37,7 +39,8 @@ type sample struct {
 	position uint64
 }
 
-// note records the position of a call that begins to wait. It adds at most one sample per sampleInterval.
+// record takes position, the sequence number of a newly queued call, and stores the highest number so far with the current
+// time. It stores at most one such pair per sampleInterval.
 func (t *timeline) note(position uint64, now time.Time) {
 	t.highest = max(t.highest, position)
 	n := len(t.samples)
@@ -60,7 +63,7 @@ func (t *timeline) thin(now time.Time) {
 	t.samples = kept
 }
 
-// reset drops the samples, when no call waits.
+// reset forgets the recorded times and sequence numbers. It is called when no call waits.
 func (t *timeline) reset() {
 	const keptSamples = 8
 	t.samples = t.samples[:0]
@@ -69,8 +72,9 @@ func (t *timeline) reset() {
 	}
 }
 
-// rank returns the position by which to sort a call that was first made at another router, at the time since. That is the
-// first position sampled after since, but at most position, the call's own.
+// rank returns the sequence number by which to sort a call that began at another router, so that it queues among calls of
+// its age. The parameters position and since are the call's own number and its start time. The result is the first number
+// sampled after the start time, but at most the call's own.
 func (t *timeline) rank(position uint64, since, now time.Time) uint64 {
 	t.lastRanked = now
 	at := sort.Search(len(t.samples), func(i int) bool { return t.samples[i].at.After(since) })
@@ -80,7 +84,7 @@ func (t *timeline) rank(position uint64, since, now time.Time) uint64 {
 	return min(position, t.samples[at].position)
 }
 
-// begin sets Call.Since and the sort rank of a call that waits for the first time.
+// initCall sets the start time and the sort key of a call that is queued for the first time.
 func (m *Machine) begin(c *Call, q *Queue) {
 	m.timeline.note(c.Position, m.now)
 	c.begun = true

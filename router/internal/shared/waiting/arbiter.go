@@ -46,8 +46,9 @@ type CreditRequest struct {
 	Occupancy Occupancy
 }
 
-// Credit allows a router to send a number of calls to a callee. The router answers with a CreditRequest in which Settles is
-// true. A credit with no calls only corrects the request's Reason or Occupancy.
+// Credit is the answer of a callee's router to a request to send waiting calls. It allows the requesting router to send a
+// number of calls, after which that router reports back with a new request. If Calls is 0, it only corrects the requester's
+// assumptions about why the callee accepts no calls.
 type Credit struct {
 	Calls     int
 	Reason    Reason
@@ -66,8 +67,8 @@ type Arbiter[R comparable] struct {
 	// Random returns a number from 0 to n-1. It is used only with fairness, and may be nil.
 	Random func(n int) int
 
-	// round is the current virtual time of the stride scheduling among routers: the latest time at which a permitted call
-	// was due. See weights.go.
+	// virtualTime is the clock of the stride scheduling (a weighted round-robin) that shares the callee among routers. It is
+	// the latest virtual time for which a permitted call was scheduled. See weights.go.
 	round float64
 	// claims holds each router's latest request to send waiting calls. The router with the oldest call is first.
 	claims []*claim[R]
@@ -86,15 +87,16 @@ type claim[R comparable] struct {
 	// number of those calls that have not arrived. No other call may use the capacity reserved for them.
 	credited bool
 	reserved int
-	// due is the virtual time (see Arbiter.round) at which the router's next call should be served.
+	// due is the virtual time at which stride scheduling serves the router's next call. The router with the lowest value
+	// goes first.
 	due float64
 	// account records how long the router's calls have occupied the callee. ShareTime sets it.
 	account *routerAccount[R]
 }
 
-// held returns for how many calls the callee's capacity is reserved, after the router was allowed to send. While the router
-// has further calls, that is at least 1. Otherwise the router would be passed over whenever a call ends before its next
-// request arrives.
+// reservedCapacity returns for how many calls the callee's capacity is reserved, after the router was allowed to send. While
+// the router has further calls, that is at least 1. Otherwise the router would be passed over whenever a call ends before
+// its next request arrives.
 func (c *claim[R]) held() int {
 	if c.Calls > 0 {
 		return max(c.reserved, 1)
@@ -133,8 +135,8 @@ func (a *Arbiter[R]) Ask(from R, t CreditRequest, now time.Time) {
 	a.claims = slices.Insert(a.claims, at, added)
 }
 
-// free returns room, the callee's free capacity, minus the part reserved for routers that were allowed to send calls. It
-// returns 0 if those routers' requests total CreditBytes or more.
+// unreserved returns the callee's free capacity (room) minus the part reserved for routers that were allowed to send calls.
+// It returns 0 if the calls waiting at those routers total CreditBytes or more.
 func (a *Arbiter[R]) free(room int) int {
 	bytes := 0
 	for _, c := range a.claims {
@@ -209,8 +211,8 @@ func occupancyOf(room int, why Reason, spare int) Occupancy {
 	return Occupied
 }
 
-// Admit returns 0 if a call from the router from may be delivered, and otherwise why it has to wait. credited is true if the
-// call was sent with the arbiter's permission. Any other call is admitted only if it overtakes no waiting call and uses no
+// Admit returns 0 if a call from the given router may be delivered to the callee, and otherwise why it has to wait. credited
+// is true if capacity was reserved for the call. Any other call is admitted only if it overtakes no waiting call and uses no
 // reserved capacity.
 func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	passes := a.free(room) > 0
@@ -231,8 +233,8 @@ func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	return Busy
 }
 
-// Expire removes the requests to send calls that have expired or come from lost routers, and frees the capacity reserved for
-// them. It reports whether it removed any.
+// Expire forgets the routers waiting for this callee that are lost, or have not repeated their request to send calls in
+// time. That frees the capacity reserved for them. It reports whether it removed any router.
 func (a *Arbiter[R]) Expire(now time.Time, lost func(R) bool) bool {
 	before := len(a.claims)
 	a.claims = slices.DeleteFunc(a.claims, func(c *claim[R]) bool { return now.After(c.expires) || lost(c.from) })

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// BarLife is how long a router keeps refusing the calls that follow a refused call (see Bars), counted from the last Raise.
-// The limit is needed because the message that ends the refusals may be lost.
+// RefusalTTL is how long a router that has refused a call goes on refusing the calls behind it, to keep them in order. It is
+// counted from the last refusal. The limit is needed because the message that ends the refusals may be lost.
 const BarLife = 2 * time.Second
 
 // OrderKey identifies calls that must not overtake each other. Fields that do not matter are 0.
@@ -23,25 +23,26 @@ type OrderKey struct {
 	Callee uint64
 }
 
-// Bars keep calls in order. A router that has returned a call to its origin raises a bar: it also returns the calls that
-// were sent behind it, even if the callee has room by then. The origin then sends a recall message with the number of the
-// last such call, which lifts the bar for later calls. The zero value has no bars. It is safe for concurrent use.
+// OrderGuard keeps calls from overtaking a refused call. A router that has sent a call back to the caller's router also
+// sends back the calls behind it, even if the callee has capacity by then. The caller's router then sends a probe with the
+// number of the last such call, and later calls are accepted again. The zero value refuses nothing. It is safe for
+// concurrent use.
 type Bars struct {
-	n    atomic.Int32 // len(bars), so that Check needs no lock if it is 0
+	n    atomic.Int32 // len(rules), so that Check needs no lock if it is 0
 	mu   sync.Mutex
 	bars map[OrderKey]bar
 }
 
 type bar struct {
 	why Reason
-	// procedure is the ID of the refused call's procedure. Bars.Recall must name it to end the refusals.
+	// procedure is the ID of the refused call's procedure. Only a probe for this procedure ends the refusals of later calls.
 	procedure uint64
 	last      uint64
 	expires   time.Time
 }
 
-// Raise makes Check refuse further calls with the key w, because a call of procedure was returned. It reports whether no bar
-// existed before, in which case the caller must begin to call Expire periodically.
+// StartRefusing records that a call was refused, so that Check refuses the later calls with the same key w, which could
+// overtake it. It returns true if b was empty before, in which case the caller must begin to call Expire periodically.
 func (b *Bars) Raise(w OrderKey, procedure, call uint64, why Reason, now time.Time) (first bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -59,7 +60,7 @@ func (b *Bars) Raise(w OrderKey, procedure, call uint64, why Reason, now time.Ti
 	return first
 }
 
-// Check returns a reason to refuse the call with the number call, if it could overtake a refused call with the same key w.
+// Check returns a reason to refuse the call with the given number, if it could overtake a refused call with the same key w.
 // Otherwise it returns 0.
 func (b *Bars) Check(w OrderKey, call uint64) Reason {
 	if b.n.Load() == 0 || flaw.Is(flaw.NoBars) {
@@ -74,7 +75,8 @@ func (b *Bars) Check(w OrderKey, call uint64) Reason {
 	return 0
 }
 
-// Recall stops refusing the calls of procedure from the router origin whose numbers are greater than last.
+// AcceptAfter stops refusing one router's calls of procedure, for call numbers greater than last. origin is that router's
+// hash.
 func (b *Bars) Recall(origin, procedure, last uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -86,8 +88,8 @@ func (b *Bars) Recall(origin, procedure, last uint64) {
 	}
 }
 
-// Expire stops refusing calls for each key that has not been passed to Raise for BarLife. It reports whether any keys are
-// left.
+// Expire stops refusing calls for each key whose last refusal was recorded at least RefusalTTL ago. It reports whether any
+// keys are left.
 func (b *Bars) Expire(now time.Time) (left bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

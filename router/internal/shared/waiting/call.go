@@ -27,8 +27,8 @@ const (
 // Caller counts the waiting calls of one session. A new call reads the counters, without a lock, to learn whether it could
 // overtake a waiting call.
 type Caller struct {
-	// Waiting is the number of the session's calls in queues. Chained is how many of them also hold up the session's later
-	// calls to other procedures of the same callee.
+	// Waiting is the number of the session's calls in queues. BlockingLaterCalls is how many of them also hold up the
+	// session's later calls to other procedures of the same callee.
 	Waiting, Chained atomic.Int32
 }
 
@@ -42,11 +42,12 @@ type Call struct {
 	// Position is the sequence number by which waiting calls are sorted. It is unique at this router, is larger for later
 	// calls of a caller, and never changes.
 	Position uint64
-	// Redelivery is true if the call is sorted before all others. It is set if the call's callee was lost, or a local callee
-	// declined the call, before the call ever waited. Such a call has no earlier Position to be sorted by. It never changes.
+	// Redelivery is true if the call goes to the front of the queue, because it was already delivered once without having
+	// waited: its callee was lost, or a local callee declined it. Such a call has no earlier queue position to return to.
+	// The field never changes.
 	Redelivery bool
 	// Since is when the call first began to wait. Calls cannot be sorted by it, because a refused call begins to wait after
-	// later calls. Machine.Add sets it, unless it is preset for a call that inherits its age from a stopping router
+	// later calls. Machine.Add sets it, unless it is preset because the call has already waited at a router that is stopping
 	// (age.go). Such a call is never older than an earlier call of its caller to the same URI.
 	Since time.Time
 	// Size is the call's size in bytes. It must not change while the call waits.
@@ -56,8 +57,8 @@ type Call struct {
 	// its original age. It is 0 for other calls, and never changes.
 	rankOffset uint64
 
-	// queue and lane are the queue and the sub-queue in which the call waits, as lane.calls[index]. Both are nil if it does
-	// not wait.
+	// queue and subQueue are the queue and the sub-queue in which the call waits, as subQueue.calls[index]. Both are nil if
+	// it does not wait.
 	queue *Queue
 	lane  *lane
 	index int
@@ -67,16 +68,18 @@ type Call struct {
 
 	entered time.Time     // when the call entered its current sub-queue
 	absent  time.Duration // time spent waiting to be routed or for a callee, in earlier sub-queues
-	// reachable is the part of absent during which a callee was reachable, so that the call waited only for earlier calls in
-	// flight or for the router that owns the procedure. HoldUsed subtracts it.
+	// waitedWhileReachable is the part of unroutedTime that is not due to a missing callee. The call was then waiting for
+	// earlier calls in flight, or for the router that chooses the callee. It does not count toward the limit on waiting for
+	// a callee to register.
 	reachable time.Duration
 
 	// chain identifies the caller and callee whose waiting calls must stay in order with this call. It is a key of
 	// Machine.chains, or zero if the call is in no such list.
 	chain chainKey
-	// boundTo identifies the registration of the only callee that may receive the call, or is 0; see Queue.bind.
+	// boundTo identifies the registration of the only callee that may receive the call, or is 0. It is set if going to
+	// another callee could put the call behind later calls of its caller.
 	boundTo uint64
-	// stalledIn is the number of the last routing pass (Queue.pass) that found no callee for the call.
+	// stalledInPass is the number of the last iteration over the queue's unrouted calls that found no callee for this call.
 	stalledIn uint64
 	// returns is how many times a router has refused the call and sent it back.
 	returns int
@@ -90,24 +93,24 @@ type Call struct {
 
 // compare defines the order in which waiting calls are sent. Redelivered calls go first, since they were made first. The
 // others follow by Call.Position, adjusted for calls that were first made at another router. It sorts both the sub-queues
-// (lanes) and the lists of one caller's calls to one callee (chains), so these rules apply:
+// and the lists of one caller's calls to one callee (orderedCalls), so these rules apply:
 //
-//   - It must not change for two calls while they wait, because lanes and chains are sorted by it.
-//   - Two calls of one caller must keep the order in which they were made, unless a callee received one of
-//     them. That is WAMP's guarantee of order. An order by a property of each call needs an exception to P7 in
-//     docs/guarantees.md; one by a property of the caller does not.
-//   - The first call of a lane must be the one that has waited longest. Only that one is checked for the end of its
-//     hold (Queue.awaitCallee). Calls that are sorted by anything but age need lanes of their own: see Class.
+//   - It must not change for two calls while they wait, because sub-queues and ordered lists are sorted by it.
+//   - Two calls of one caller must keep the order in which they were made, unless a callee received one of them. That is
+//     WAMP's guarantee of order. An order by a property of each call needs an exception to P7 in docs/guarantees.md; one by
+//     a property of the caller does not.
+//   - The first call of a sub-queue must be the one that has waited longest. Only that one is checked for the end of its
+//     hold (Queue.awaitCallee). Calls that are sorted by anything but age need sub-queues of their own: see Class.
 //   - It applies to the calls of one router. Between routers, an Arbiter serves the router with the oldest call of any
-//     lane (Queue.firstFor), but the credit goes to the first call. So the oldest call must not be overtaken forever:
-//     its router would win every credit, and the others would starve, and so would that call itself (P5).
-//     Redeliveries are limited by the calls in flight. With fairness, flows pass each other, and arbiters ignore the age.
-//   - It must be transitive, and 0 only for a call and itself, because Machine.unchain finds a call by binary
-//     search. So Position breaks all ties, and no rule can depend on whether two calls have the same caller.
-//   - It also orders the calls of one caller to different procedures of a callee whose connection is full (chains.go).
-//     Calls usually join such a chain at its end. Any other position costs time in proportion to its length.
-//   - Classes must be few, so a value from a client has to be mapped to a small range. A queue visits every lane to
-//     find its first call. The first call of a new lane costs O(callees) (Queue.blockEligibleForClass).
+//     sub-queue (Queue.firstFor), but the credit goes to the first call. So the oldest call must not be overtaken forever:
+//     its router would win every credit, and the others would starve, and so would that call itself (P5). Redeliveries are
+//     limited by the calls in flight. With fairness, flows pass each other, and arbiters ignore the age.
+//   - It must be transitive, and 0 only for a call and itself, because Machine.unchain finds a call by binary search. So
+//     Position breaks all ties, and no rule can depend on whether two calls have the same caller.
+//   - It also orders the calls of one caller to different procedures of a callee whose connection is full (chains.go). Calls
+//     usually join such a list at its end. Any other position costs time in proportion to its length.
+//   - Classes must be few, so a value from a client has to be mapped to a small range. A queue visits every sub-queue to
+//     find its first call. The first call of a new sub-queue costs O(callees) (Queue.blockEligibleForClass).
 func compare(a, b *Call) int {
 	switch {
 	case a.Redelivery && !b.Redelivery:
@@ -153,8 +156,8 @@ func (c *Call) Absent() time.Duration {
 	return c.absent
 }
 
-// HoldUsed returns how much the call has used of the time that it may wait without a callee. Unlike Absent, it excludes
-// earlier waits during which a callee was reachable.
+// HoldUsed returns how much the call has used of its hold time, the limit on waiting for a callee to register. Earlier
+// delays with other causes, such as waiting for calls in flight, do not count.
 func (c *Call) HoldUsed() time.Duration { return c.Absent() - c.reachable }
 
 // AddAbsent adds d to the time that the call has waited without a callee. It is for time that the call spent outside the
@@ -175,7 +178,7 @@ type Class struct {
 	// Addressed is true if the call names its callee. Such a call never waits for a callee to register, so it must not queue
 	// behind calls that do.
 	Addressed bool
-	// Group is the group of spec.traffic that gets the call.
+	// Group is the index of the group of callees, in the traffic split of spec.traffic, that gets the call.
 	Group int
 }
 

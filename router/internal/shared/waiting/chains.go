@@ -18,8 +18,8 @@ type chainKey struct {
 	callee wamp.ID
 }
 
-// chain lists one caller's waiting calls to one callee, across procedures, in sending order. A call that waits for an
-// earlier call (the state Behind) is never first.
+// orderedCalls lists one caller's waiting calls to one callee, across procedures, in sending order. A call that waits for an
+// earlier call is never first.
 type chain []*Call
 
 // chainedCallee returns the callee at which c must stay in order with its caller's other calls. It returns nil if the order

@@ -57,7 +57,7 @@ func (q *Queue) checkSchedule() error {
 	return nil
 }
 
-// checkLanes verifies the sub-queues and call counts of q, and adds each caller's number of calls to waiting.
+// checkSubQueues verifies the sub-queues and call counts of q, and adds each caller's number of calls to the given map.
 func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 	var calls [states]int
 	var broken error

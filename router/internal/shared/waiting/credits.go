@@ -12,7 +12,7 @@ import (
 // blockedCallee is a queue's state for a callee that could not accept a call. While it exists, the queue sends calls to the
 // callee only with a credit: a permission that it requests from the callee's router.
 type blockedCallee struct {
-	// callee is an entry of Queue.callees.
+	// callee points into the queue's current list of callees.
 	callee *registry.Entry
 	// index is the position in blockedSet.blocked, or -1 after the queue has stopped waiting for the callee.
 	index  int
@@ -32,15 +32,18 @@ type blockedCallee struct {
 	// since is when the oldest call began to wait, as last reported to the callee's router. Periodic repeats of a request do
 	// not update it.
 	since time.Time
-	// declined is true if the last permission to send calls was returned unused; see Queue.isOutdated.
+	// returnedCredit is true if the last permission to send calls was given back unused, because the call for which it was
+	// requested had ended meanwhile.
 	declined bool
-	// due is true if the next Machine.Step must handle this callee, which is then listed in blockedSet.due.
+	// due is true if the queue's next run must send calls to this callee, or ask its router for permission to send. The
+	// callee is then listed in blockedSet.due.
 	due bool
 }
 
 // blockedSet holds the callees that could not accept a call. A queue sends them calls only with their routers' permission.
 type blockedSet struct {
-	// blocked and byStamp contain the same entries. The slice's fixed order keeps simulations reproducible.
+	// blocked lists the callees that could not accept a call, and byStamp indexes them by the unique ID of their
+	// registration. The slice's fixed order keeps simulations reproducible.
 	blocked []*blockedCallee
 	byStamp map[uint64]*blockedCallee
 	// limited is the number of callees in the set that are at their concurrency limit.
@@ -53,8 +56,8 @@ type blockedSet struct {
 	renewAt time.Time
 	// paused lists the callees in the set that are paused and are connected to this router.
 	paused []*blockedCallee
-	// fullyBlockedClass is the last class of calls for which the queue was waiting for all eligible callees, so that
-	// blockEligibleForClass need not visit them again. It becomes nil when a callee is unblocked or the callees change.
+	// fullyBlockedClass caches the last kind of call for which no eligible callee had capacity, so that the next such call
+	// need not visit all callees again. It becomes nil when the queue stops waiting for a callee, or the callees change.
 	fullyBlockedClass *Class
 }
 
@@ -95,8 +98,8 @@ func (q *Queue) HasBlocked() bool { return len(q.blocked) > 0 }
 // OnlyLimited reports whether every callee for which the queue waits is at its concurrency limit.
 func (q *Queue) OnlyLimited() bool { return q.limited == len(q.blocked) }
 
-// Saturated reports whether calls with the same eligible callees as c already wait for the first of these callees to have
-// capacity. If so, c has to wait too.
+// Saturated reports whether all callees that could receive c are full, and similar calls already wait for any of them. If
+// so, c has to wait too.
 func (q *Queue) Saturated(c *Call) bool {
 	return len(q.shared) > 0 && q.shared.find(c.class(q.callees)) != nil
 }
@@ -220,7 +223,8 @@ func (q *Queue) refreshBlocked() {
 	}
 }
 
-// setReason changes why calls wait for a callee, which determines whether they may go to another.
+// setReason records a new reason why the callee t accepts no calls. The reason determines whether its waiting calls may go
+// to another callee.
 func (q *Queue) setReason(t *blockedCallee, why Reason) {
 	if t.reason == why {
 		return
@@ -325,7 +329,8 @@ func (q *Queue) exchangeCredits() bool {
 	return true
 }
 
-// scheduleRenewals schedules a repeat of each request to send calls that is at least Renewal old, in case it was lost.
+// scheduleRenewals schedules a repeat of each request to send calls that is at least RenewalInterval old, in case it was
+// lost.
 func (q *Queue) scheduleRenewals() {
 	now := q.m.now
 	if now.Before(q.renewAt) || flaw.Is(flaw.NoRenewal) {
@@ -404,7 +409,7 @@ func (q *Queue) spend(t *blockedCallee) {
 		}
 		// Order across procedures matters only if this is the call's only callee. A call that may go to several callees must
 		// not be set aside to wait for another procedure's call, because later calls of its own queue would overtake it. A
-		// call with a selection key may go to several callees too, if it is in q.shared.
+		// call with a selection key may go to several callees too, if it is in q.awaitingAnyCallee.
 		keepsToKey := c.Request.Keyed(q.callees) && c.lane.set != &q.shared
 		hasChoice := q.callees.Open() && len(q.callees.Entries) > 1 && !keepsToKey
 		if !hasChoice && q.staysBehind(c, t.callee) {

@@ -19,8 +19,8 @@
 //
 //   - A [Queue] holds the waiting calls of one procedure. The queues of a realm form a [Machine], which does its work in
 //     steps ([Machine.Step]).
-//   - A lane, or sub-queue, holds the calls of a queue that wait for the same thing, such as any callee, or the callee that
-//     their key selects. If the first call of a lane cannot be sent, none can.
+//   - A sub-queue holds the calls of a queue that wait for the same thing, such as any callee, or the callee that their key
+//     selects. If the first call of a sub-queue cannot be sent, none can.
 //   - A flow is a group of callers whose calls get one share under queue.fairness, such as a tenant.
 //   - A callee is blocked for a queue after it had no room for a call. The queue then sends it calls only with a credit,
 //     which is a permission from the callee's router.
@@ -31,7 +31,7 @@
 //
 //   - A place is the room for one call at a callee. A callee with a concurrency of 4 has four places.
 //   - An [Arbiter] divides the places of one callee among the routers.
-//   - A claim is the arbiter's record of the latest credit request of one router.
+//   - The arbiter stores the latest credit request of each router.
 //   - A [Credit] answers a credit request. It reserves places for some calls of the requesting router.
 //
 // Only if queue.share is Time (usage.go):
@@ -39,10 +39,10 @@
 //   - Competitors share the same places. They are the flows of a queue, the routers at an arbiter, or the procedures of a
 //     session.
 //   - A router's weight is its number of flows. Any other competitor has the weight 1.
-//   - A competitor's account records how many places it holds, whether it waits for more, its weight, and its level. The
-//     level is the time for which the competitor has held places, divided by its weight. A competitor that has been idle is
-//     raised to the level of the others, so it cannot save up time.
-//   - A usage table holds the accounts of one set of competitors.
+//   - A competitor's usage record records how many places it holds, whether it waits for more, its weight, and its level.
+//     The level is the time for which the competitor has held places, divided by its weight. A competitor that has been idle
+//     is raised to the level of the others, so it cannot save up time.
+//   - A usage table holds the usage records of one set of competitors.
 //
 // # Example: one waiting call
 //
@@ -50,18 +50,18 @@
 //
 //  1. Package calls sends the call without asking for room, and A returns it. C puts it into the procedure's queue
 //     ([Machine.Return]). A call that finds other calls waiting is queued at once ([Machine.Add]).
-//  2. The machine routes the call ([Queue.route]). The callee has no room, so the call enters a lane in the state
+//  2. The machine routes the call ([Queue.route]). The callee has no room, so the call enters a sub-queue in the state
 //     [ForRoom], and the queue sends a credit request to A.
-//  3. The callee's arbiter stores the request as the claim of C, beside those of other routers ([Arbiter.Ask]).
-//  4. The callee answers a call, which frees a place. The arbiter reserves the place for the claim with the oldest call,
+//  3. The callee's arbiter stores the request of C beside those of other routers ([Arbiter.Ask]).
+//  4. The callee answers a call, which frees a place. The arbiter reserves the place for the request with the oldest call,
 //     and sends that router a credit ([Arbiter.Grant]).
-//  5. When C gets the credit ([Machine.Credit]), its queue sends the first call of the lanes that wait for this callee.
+//  5. When C gets the credit ([Machine.Credit]), its queue sends the first call of the sub-queues that wait for this callee.
 //     The function compare in call.go defines "first", which is normally the oldest call. At A, the call takes the reserved
 //     place ([Arbiter.Admit]).
-//  6. C sends another request, which settles the credit: it returns unused places, and asks for the calls that still wait.
+//  6. C sends another request, which releases the credit: it returns unused places, and asks for the calls that still wait.
 //
-// So a call is sent when its router's claim has the oldest call, and the call is first in that router's queue. With several
-// callees, the queue sends a credit request for each eligible callee, and uses the first credit that arrives.
+// So a call is sent when its router's request has the oldest call, and the call is first in that router's queue. With
+// several callees, the queue sends a credit request for each eligible callee, and uses the first credit that arrives.
 //
 // A call is sent without a credit only if its callee is not blocked ([Queue.Blocked]), and the call has waited neither for
 // room nor among more than [CreditBytes] of held calls ([Call.NeedsCredit]). Credit requests and credits can be lost when a
@@ -94,25 +94,25 @@
 // The machine does not choose callees itself, but asks the [Request]. So the same code, in calls/choose.go, chooses for
 // waiting calls and for all other calls.
 //
-// # Order: bars and recalls
+// # Order: refusals and probes
 //
 // Calls are sent without asking for room first, which saves a round trip. When a router returns one, later calls may be in
-// flight behind it. The router returns those too, which is called raising a bar ([Bars]). The queue sends a probe, called a
-// recall, behind them on every path, and sends no call until all recalls are answered. Links keep their order, so by then
-// every call is either delivered or back in the queue, which sorts them. A queue also recalls before its calls take another
-// path, for example when another router begins to choose their callees.
+// flight behind it. The router returns those too ([OrderGuard]). The queue sends a probe behind them on every path, and
+// sends no call until all probes are answered. Links keep their order, so by then every call is either delivered or back in
+// the queue, which sorts them. A queue also sends probes before its calls take another path, for example when another router
+// begins to choose their callees.
 //
-// # Order across procedures: chains and gathering
+// # Order across procedures
 //
-// WAMP orders the calls of one caller to one callee across procedures. A chain links such calls in
-// different queues (chains.go). While a pattern has no callee, each called URI has a queue of its own. All
-// of them hand their calls to the pattern's queue before that sends one ([Queue.gather]).
+// WAMP orders the calls of one caller to one callee across procedures. An ordered list links such calls in different queues
+// (callorder.go). While a pattern has no callee, each called URI has a queue of its own. All of them hand their calls to the
+// pattern's queue before that sends one ([Queue.collectPatternCalls]).
 //
 // # Work
 //
 // A step sorts, routes and sends a bounded number of calls. A backlog that has to be routed again changes its state as a
 // whole ([Queue.reroute]), and its calls are visited over the next steps. Two passes over a backlog always finish within one
-// step, because other calls must not see a partial result: moving calls to the chains of their new callees
+// step, because other calls must not see a partial result: moving calls to the ordered lists of their new callees
 // ([Queue.refreshChains]), and comparing keys with a new callee. Neither routes a call.
 //
 // Adding a call, removing a call and applying a credit each cost O(log n) in the number of waiting calls, whatever the

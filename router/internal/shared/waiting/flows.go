@@ -21,12 +21,12 @@ type flow struct {
 	calls, bytes int
 }
 
-// flowSet is the state of a queue for queue.fairness.
+// flowSet tracks the groups of callers, such as tenants, that take turns in one queue under queue.fairness.
 type flowSet struct {
 	// flows holds the groups of callers, such as tenants, that have waiting calls. It is set to nil when empty, because a Go
 	// map does not shrink.
 	flows map[contract.Flow]*flow
-	// turns is the last sequence number assigned for the round-robin order (laneFlow.turn).
+	// lastTurn is the last sequence number given to a group of callers when it moved to the end of the round-robin order.
 	turns uint64
 	// usageTables records how long each group of callers has occupied the callees. It is empty unless queue.share is Time.
 	usageTables map[usageKey]*flowUsageTable
@@ -72,8 +72,8 @@ type flowMember struct {
 	call *Call
 	// flow is the call's group of callers. It is nil unless the call waits in a queue with queue.fairness.
 	flow *flow
-	// part holds the calls of the same group of callers in the same sub-queue, with this call at part.members[index]. It is
-	// nil unless the call was queued for a full or paused callee.
+	// subQueueFlow holds the calls of the same group of callers in the same sub-queue, and index is this call's position in
+	// its heap. It is nil unless the call was queued for a full or paused callee.
 	part  *laneFlow
 	index int
 }

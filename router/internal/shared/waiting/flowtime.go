@@ -19,7 +19,8 @@ const maxPrunedAccounts = 2
 // because time spent at other callees must not affect the shares.
 type usageKey struct {
 	group int
-	// stamp identifies the one callee to which the selection keys of the calls lead. It is 0 if any callee may take them.
+	// stamp identifies the registration of the one callee that the calls' routing keys select. It is 0 if any callee may
+	// receive them.
 	stamp uint64
 }
 
@@ -59,7 +60,7 @@ func (p *laneFlow) before(other *laneFlow) bool {
 	return cmp.Or(p.account.compare(&other.account.account), cmp.Compare(p.turn, other.turn)) < 0
 }
 
-// hasAccounts reports whether the queue still measures the callee time used by any group of callers, as it does if
+// tracksUsage reports whether the queue still measures the callee time used by any group of callers, as it does if
 // queue.share is Time. The queue stays open meanwhile.
 func (q *Queue) hasAccounts() bool { return q.policy != nil && len(q.policy.usageTables) > 0 }
 
@@ -84,8 +85,8 @@ func (q *Queue) usageTableFor(c *Call) *flowUsageTable {
 	return q.policy.usageTables[key]
 }
 
-// add links the waiting calls in part to the record of the callee time that their group of callers has used. It creates the
-// record if necessary.
+// add attaches one caller group's waiting calls in a sub-queue (part) to the record of how long that group has occupied the
+// callees. It creates the record if necessary.
 func (l *flowUsageTable) add(part *laneFlow) {
 	a := l.accounts[part.flow.key]
 	if a == nil {
@@ -100,8 +101,8 @@ func (l *flowUsageTable) add(part *laneFlow) {
 	a.adjust(0)
 }
 
-// remove unlinks part, which has no waiting calls left, from the record of the callee time that its group of callers has
-// used.
+// remove detaches a caller group's emptied share of a sub-queue (part) from the record of how long that group has occupied
+// the callees.
 func (l *flowUsageTable) remove(part *laneFlow) {
 	a := part.account
 	part.rotation.byTime.remove(part)
@@ -143,8 +144,8 @@ func (l *flowUsageTable) prune() {
 	}
 }
 
-// Place represents one running call if queue.share is Time. The time until Release is added to the usage of the call's group
-// of callers.
+// RunningCall measures one call's running time, when callees are shared fairly by time (queue.share is Time). The time until
+// Release is added to the usage of the call's group of callers, such as its tenant.
 type Place struct {
 	// account is the usage record to which the call's running time is added. It is nil after Release.
 	account *flowAccount
@@ -157,8 +158,8 @@ func (a *flowAccount) takePlace(c *Call) {
 	c.Request.ReleaseAtEnd(c.policy.place)
 }
 
-// Release stops adding the call's running time to the usage of its group of callers. It changes the Machine's state like any
-// other input. It is idempotent, and p may be nil.
+// Release stops adding the call's running time to the usage of its group of callers. It modifies the queue, so it needs the
+// same locking as the methods of Machine. It is idempotent, and p may be nil.
 func (p *Place) Release() {
 	if p != nil && p.account != nil {
 		p.account.adjust(-1)

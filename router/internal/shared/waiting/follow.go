@@ -17,9 +17,9 @@ func (q *Queue) followsActive(t *blockedCallee) bool {
 	return !q.callees.Open() && !q.callees.AllDrained() && (t.reason == Limit || t.reason == Paused && t.backlog)
 }
 
-// followsNewerList reports whether the calls that wait for t can move to a new active callee in bulk, and t is missing from
-// a callee list that the queue has not adopted yet. The next refresh then moves the calls and removes t. The answer Gone
-// from the callee's router must not be applied before that, since it would route each call separately.
+// bulkMovePending reports whether the callee t has left the registry, and the queue's next refresh will move its waiting
+// calls to the new active callee in bulk. Until then, a report from t's router that t is gone must be ignored, since it
+// would make the queue route each call separately.
 func (q *Queue) followsNewerList(t *blockedCallee) bool {
 	return q.followsActive(t) && q.procedure.Callees().FindAt(t.callee.Member, t.callee.Stamp) == nil
 }
@@ -52,9 +52,9 @@ func (q *Queue) followActive() {
 	}
 }
 
-// follow moves the sub-queue l from the callee from to the callee that now gets its calls, and returns the destination. It
-// returns nil if the calls have to be routed separately instead. previous is the destination of the last sub-queue that was
-// moved, or nil.
+// moveSubQueue moves the sub-queue l from its present callee (from) to the callee that now gets its calls, and returns the
+// destination. It returns nil if the calls have to be routed separately instead. previous is the destination of the last
+// sub-queue that was moved, or nil.
 func (q *Queue) follow(l *lane, from, previous *blockedCallee) *blockedCallee {
 	callee := l.first().Request.SoleCallee(q.callees)
 	if callee == nil {

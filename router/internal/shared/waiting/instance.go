@@ -10,9 +10,10 @@ import "slices"
 type InstanceArbiter[P comparable] struct {
 	// order lists the procedures with waiting calls, starting with the next to be served. No entry has the zero Demand.
 	order []contender[P]
-	// room is instanceConcurrency minus the session's open calls, as of the last SetRoom.
+	// capacity is how many more calls the callee's session accepts: instanceConcurrency minus its open calls, as of the last
+	// SetCapacity.
 	room int
-	// changed is true if a procedure's share of the session's free capacity may have grown since the last call of Due.
+	// changed is true if a procedure's share of the session's free capacity may have grown since the last call of TakeReady.
 	changed bool
 	// usage records how long each procedure's calls have occupied the session. It is nil unless queue.share is Time.
 	usage *procedureUsageTable
@@ -30,8 +31,8 @@ type contender[P comparable] struct {
 type Demand struct {
 	// Held is the number of calls for which capacity is reserved, because routers were allowed to send them.
 	Held int
-	// Waits is true if any router has asked to send calls. Wants is true if the routers can use capacity for more calls than
-	// Held.
+	// HasRequests is true if any router has asked to send calls. WantsMore is true if the routers can use more of the
+	// callee's capacity than is reserved for them.
 	Waits, Wants bool
 }
 

@@ -18,7 +18,8 @@ type procedureUsageTable struct {
 	accounts map[wamp.ID]*account
 }
 
-// CountCalls turns off sharing by time, so that the procedures get equal numbers of calls. That is the default.
+// ShareByCallCount gives the procedures of the callee's session equal numbers of calls, instead of equal running time. That
+// is the default.
 func (a *InstanceArbiter[P]) CountCalls() {
 	a.usage = nil
 	for i := range a.order {
@@ -26,8 +27,9 @@ func (a *InstanceArbiter[P]) CountCalls() {
 	}
 }
 
-// ShareTime charges p for its usage until now, and sorts the waiting procedures by usage. id is the ID of p, and open is the
-// number of its open calls at the session. It must be called after each Update, and after the end of each call.
+// ShareByTime updates how long the calls of the procedure p have occupied the callee's session, and sorts the waiting
+// procedures so that the least-served goes first. id is the ID of p, and open is the number of its open calls at the
+// session. It must be called after each Update, and after the end of each call.
 func (a *InstanceArbiter[P]) ShareTime(p P, id wamp.ID, open int, now time.Time) {
 	if a.usage == nil {
 		a.usage = &procedureUsageTable{accounts: map[wamp.ID]*account{}}

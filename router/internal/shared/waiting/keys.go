@@ -27,8 +27,9 @@ func (q *Queue) noteHealthyMembers() {
 	}
 }
 
-// newCandidates returns the callees in list that may take over keys from healthy callees, because they are new, were
-// unhealthy or have a new identity. It must be called before the queue adopts list.
+// newCandidates returns the callees in list to which waiting calls may have to move, when callees are selected by hashing a
+// key of the call. These callees are new, were unhealthy, or have a changed instance hash, which is the other input of the
+// selection. It must be called before list becomes the queue's callee list.
 func (q *Queue) newCandidates(list *registry.CalleeList) []*registry.Entry {
 	var found []*registry.Entry
 	for i := range list.Entries {
@@ -41,8 +42,8 @@ func (q *Queue) newCandidates(list *registry.CalleeList) []*registry.Entry {
 	return found
 }
 
-// keepsKeys reports whether the calls whose selection keys led to the callee t can keep waiting for it. They then only need
-// to be compared with candidates, the newly eligible callees.
+// keyedCallsCanStay reports whether the calls whose routing keys selected the callee t can keep waiting for it after the
+// callees have changed. If so, it is enough to check whether a key prefers one of the newly eligible callees in candidates.
 func (q *Queue) keepsKeys(t *blockedCallee, candidates []*registry.Entry) bool {
 	return q.boundUntil.IsZero() && t.reason != Paused && q.healthy(t.callee) && !slices.Contains(candidates, t.callee)
 }

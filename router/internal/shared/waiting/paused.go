@@ -9,8 +9,9 @@ import "time"
 type retries struct {
 	// retryAt is when all calls are routed again, in their order. It is zero if no call has to be tried again.
 	retryAt time.Time
-	// stopped holds the caller and paused callee of each call that awaits a retry. Until retryAt, no other call between them
-	// bypasses the pause, since it could overtake the waiting call. It is empty if retryAt is zero.
+	// heldBack holds each pair of caller and paused callee for which a call was exempt from the pause, but could not be
+	// sent. Until the retry, no other call between them is delivered, since it could overtake that call. It is empty if
+	// retryAt is zero.
 	stopped map[pausedCallKey]bool
 }
 
@@ -20,8 +21,8 @@ type pausedCallKey struct {
 	callee uint64
 }
 
-// passPause delivers c despite a pause if its caller is itself the paused callee, and reports whether it did. only is the
-// single callee that c waits for, or nil if any callee will do.
+// trySendToPausedCaller delivers c if its caller is itself a callee of the procedure that a handover has paused, and reports
+// whether it did. The parameter only is the single callee that c waits for, or nil if any callee will do.
 func (q *Queue) passPause(c *Call, only *blockedCallee) (sent bool) {
 	for _, t := range q.paused {
 		if only != t && (only != nil || !q.mayTake(c, t)) {
@@ -73,7 +74,7 @@ func (q *Queue) retryLater(key pausedCallKey) {
 	q.stopped[key] = true
 }
 
-// retryPaused routes all calls again once q.retryAt has been reached.
+// retryPaused routes all calls again once it is time to retry a failed delivery to a paused callee.
 func (q *Queue) retryPaused() {
 	if !q.retryAt.IsZero() && !q.m.now.Before(q.retryAt) {
 		q.retries = retries{}

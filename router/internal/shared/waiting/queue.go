@@ -37,8 +37,8 @@ type Queue struct {
 	// chargedCall is the call whose session is charged for the memory of the queue, or nil. Only queues without callees are
 	// charged for, since a client can open such a queue by calling any URI.
 	chargedCall *Call
-	// pass identifies the current pass over the unrouted calls, which can take several steps. It is 0
-	// between passes.
+	// routingPass is the unique number of the current iteration over the unrouted calls, which can span several runs of
+	// Machine.Step. It is 0 between iterations.
 	pass uint64
 	// rerouted is true if calls were marked to be routed again since the last routing pass ended. The queue is then
 	// scheduled for Machine.Step.
@@ -70,7 +70,7 @@ func (q *Queue) markDirty() {
 	}
 }
 
-// wakeWithin schedules the queue after d at the latest.
+// wakeWithin makes sure that the queue is processed again after d at the latest.
 func (q *Queue) wakeWithin(d time.Duration) {
 	deadline := q.m.now.Add(d)
 	if q.deadline.IsZero() || deadline.Before(q.deadline) {
@@ -120,8 +120,8 @@ func (q *Queue) advance() bool {
 }
 
 // gather collects the calls for a pattern that has just got its first callee. These calls are still in the queues of their
-// URIs, and must all move to q before any is sent. So gather schedules those queues ahead of q, and reports whether q must
-// wait for them.
+// URIs, and must all move to q before any is sent. So it schedules those queues ahead of q, and reports whether q must wait
+// for them.
 func (q *Queue) gather() bool {
 	m := q.m
 	done := q.gathered == q.procedure || m.gathered == q.procedure

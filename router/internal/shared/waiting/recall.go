@@ -32,9 +32,10 @@ type Refusal struct {
 
 // refusalState is the state that a queue keeps after other routers have refused and returned its calls.
 type refusalState struct {
-	// recall tracks the wait for calls in flight that may still be refused and sent back. No call is sent until it is nil.
+	// probe tracks the wait for calls in flight that may still be refused and sent back. No call is sent until it is nil.
 	recall *recall
-	// needsRecall is true if a callee was found unable to accept calls since recallFrom last probed for the calls in flight.
+	// needsProbe is true if a callee was found unable to accept calls since the queue last checked whether its calls in
+	// flight have been delivered or sent back.
 	needsRecall bool
 	// notOwner is the last router that refused a call because it is not responsible for choosing the procedure's callees, or
 	// nil.
@@ -42,8 +43,8 @@ type refusalState struct {
 	// ownerPause is the end of the backoff after a refusal by the router that chooses the procedure's callees. No call is
 	// sent to that router before then.
 	ownerPause time.Time
-	// boundUntil is when the calls that Queue.bind has restricted to one callee may go to other callees again. It is zero if
-	// no call is restricted.
+	// boundUntil is when the calls that were restricted to one callee, to keep their order, may go to other callees again.
+	// It is zero if no call is restricted.
 	boundUntil time.Time
 }
 
@@ -67,15 +68,15 @@ func (m *Machine) Return(c *Call, called registry.ProcedureKey, refusal Refusal)
 	}
 }
 
-// Barred records that the router from has refused a call that has ended meanwhile. That router refuses later calls too (see
-// Bars), so it must still be sent the recall message that ends the refusals.
+// RecordRefusal records that another router has refused a call that has ended meanwhile. That router refuses later calls
+// too, to keep their order, so it must still be sent the probe that ends the refusals.
 func (m *Machine) Barred(key registry.ProcedureKey, from *registry.Member) {
 	m.queue(key).recallFrom(from)
 }
 
-// Recalled applies the confirmation that the calls up to number last on one Path were delivered or returned. through and to
-// are the hashes of the path's routers. owns is true if the destination router is now responsible for choosing the
-// procedure's callees.
+// ApplyProbeAck applies the confirmation that the calls with numbers up to last, on one path between routers, were delivered
+// or sent back. The parameters through and to are the hashes of the path's routers. owns is true if the destination router
+// is now responsible for choosing the procedure's callees.
 func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, owns bool) {
 	q := m.queues[key]
 	if q == nil {
@@ -126,9 +127,8 @@ func ownerPauseAfter(c *Call, why Reason) time.Duration {
 	return min(pause, maxOwnerPause)
 }
 
-// AwaitsOwner reports whether calls must not be sent yet to owner, the router that chooses the callees, because it has
-// refused a call. If it has denied having that role, AwaitsOwner polls it with messages without payload until it accepts the
-// role.
+// CheckOwnerBackoff reports whether calls must not be sent yet to owner, the router that chooses the callees, because it has
+// refused a call. If that router has denied having the role, it is polled with messages without payload until it accepts it.
 func (q *Queue) AwaitsOwner(owner *registry.Member) bool {
 	m := q.m
 	if m.now.Before(q.ownerPause) {
@@ -163,7 +163,8 @@ func (q *Queue) bind(c *Call, stamp uint64) {
 	q.boundUntil = q.m.now.Add(OrderWait)
 }
 
-// boundCallee returns the callee to which Queue.bind has restricted c, or nil if no restriction applies any longer.
+// boundCallee returns the callee to which c was restricted to keep its caller's calls in order, or nil if no restriction
+// applies any longer.
 func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	if c.boundTo == 0 {
 		return nil
@@ -183,8 +184,8 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	return nil
 }
 
-// recallFrom sends probes behind the calls in flight, after the router from has refused a call. The queue then sends nothing
-// until the answers show that those calls are delivered or back.
+// probeAfterRefusal sends probes behind the calls in flight, after the given router has refused a call. The queue then sends
+// nothing until the answers show that those calls were delivered or sent back.
 func (q *Queue) recallFrom(from *registry.Member) {
 	q.needsRecall = false
 	q.markDirty()
@@ -219,8 +220,8 @@ func (q *Queue) recallFormerPath() {
 	q.recallOn(paths)
 }
 
-// recallOn sends a recall on each of paths: a probe whose answer shows that the calls before it were delivered or returned.
-// The new recall replaces the current one.
+// probePaths sends a probe on each of the given paths between routers. Its answer shows that the calls before it were
+// delivered or sent back. The queue then waits for these probes instead of any earlier ones.
 func (q *Queue) recallOn(paths []Path) {
 	m := q.m
 	r := &recall{last: m.router.LastSent(), until: m.now.Add(OrderWait)}

@@ -11,7 +11,8 @@ import (
 
 // routingState holds the callees and settings by which a queue's calls were last routed.
 type routingState struct {
-	// procedure is nil if it has no callees. callees is never nil.
+	// procedure is the queue's procedure in the registry, or nil if no callee has registered it. callees is its callee list,
+	// and is never nil.
 	procedure *registry.Procedure
 	callees   *registry.CalleeList
 	// members are the routers to which the callees are connected.
@@ -28,7 +29,8 @@ type routingState struct {
 	changedAt time.Time
 	// reachableSince is the time since which some callee has been reachable. It is zero if none is.
 	reachableSince time.Time
-	// gathered is the pattern procedure for which Queue.gather last collected the calls from the queues of matching URIs.
+	// collectedPattern is the pattern registration for which the queue last took over the waiting calls from the queues of
+	// matching URIs.
 	gathered *registry.Procedure
 }
 
@@ -49,7 +51,7 @@ type rules struct {
 func (q *Queue) Procedure() *registry.Procedure { return q.procedure }
 
 // Callees returns the callee list by which the queue routes its calls. If Request.Send finds a different list in the
-// registry, it must return Changed.
+// registry, it must return the reason CalleesChanged.
 func (q *Queue) Callees() *registry.CalleeList { return q.callees }
 
 // ReachesCallee reports whether the router of any callee can be reached.
@@ -155,8 +157,8 @@ func (q *Queue) revalidate() {
 	q.revalidateShared()
 }
 
-// revalidateShared checks the calls that wait for the first of several callees to have capacity, and reroutes those that may
-// no longer do so.
+// revalidateAnyCalleeWaits checks the calls that wait for capacity at any of several callees. It routes them again if the
+// current callees no longer allow that.
 func (q *Queue) revalidateShared() {
 	for _, l := range slices.Clone(q.shared) {
 		if !q.stillShared(l) {
@@ -188,8 +190,8 @@ func (q *Queue) stillShared(l *lane) bool {
 	return q.blockEligibleForClass(c, l.class, Limit)
 }
 
-// updateReachable records whether any callee is reachable. When the last callee is gone, it deducts the time that unrouted
-// calls have waited while one was reachable. That time must not count toward their limit for waiting without a callee.
+// updateReachable records whether any callee is reachable. A call may wait only for a limited time while there is none. So
+// when the last callee is gone, the time that calls have waited until then, for other reasons, is excluded from that limit.
 func (q *Queue) updateReachable() {
 	served := slices.ContainsFunc(q.members, func(m *registry.Member) bool { return m.Up.Load() })
 	switch {

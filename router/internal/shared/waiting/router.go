@@ -12,8 +12,8 @@ import (
 // Router is the interface through which a Machine uses the rest of the router. Its methods must not block, and must not call
 // the Machine's input methods.
 type Router interface {
-	// Opened is called for each new queue, and returns the ID of its procedure. Until Closed, new calls of that procedure
-	// must be added to the machine, or they would overtake the waiting calls.
+	// Opened is called for each new queue, and returns the ID of its procedure. Until QueueClosed, new calls of that
+	// procedure must be added to the machine, or they would overtake the waiting calls.
 	Opened(q *Queue) wamp.ID
 	// Closed is called after a queue has been removed from the machine.
 	Closed(q *Queue)
@@ -26,14 +26,14 @@ type Router interface {
 	TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool
 	// Calling reports whether callee is connected to this router and has open calls as a caller.
 	Calling(callee *registry.Entry) bool
-	// Ask asks the callee's router, at, for permission to send waiting calls. If that is this router, it may answer at once.
-	// Otherwise Ask returns the zero Credit, and the answer is passed to Machine.Credit later.
+	// RequestCredit asks the callee's router (at) for permission to send waiting calls. If that is this router, it may
+	// answer at once. Otherwise the result is the zero Credit, and the answer is passed to Machine.ApplyCredit later.
 	Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t CreditRequest) Credit
 	// LastSent returns a number that is larger than that of every call in flight, and smaller than that
 	// of every call that is sent from now on.
 	LastSent() uint64
-	// Recall sends a probe along path, behind the calls with numbers up to last. Its answer, which is passed to
-	// Machine.Recalled, shows that those calls were delivered or sent back. Recall returns false if there is no link.
+	// SendProbe sends a probe along path, behind the calls with numbers up to last. Its answer, which is passed to
+	// Machine.ApplyProbeAck, shows that those calls were delivered or sent back. It returns false if there is no link.
 	Recall(procedure wamp.ID, path Path, last uint64) bool
 	// TakeFormerOwner returns and forgets a router that used to choose the callees of p, and may still be forwarding calls
 	// although new calls bypass it. It returns nil if there is none.
@@ -64,7 +64,8 @@ type Request interface {
 	Flow(fairness v1alpha1.QueueFairness) contract.Flow
 	// Refuse answers the call with an error, because it has waited as long as spec.queue allows.
 	Refuse(waited time.Duration)
-	// ReleaseAtEnd arranges for p.Release to be called when the call, which was just sent, has ended.
+	// ReleaseAtEnd arranges for p.Release to be called when the call, which was just sent, has ended. That stops the
+	// measurement of its running time for fair sharing.
 	ReleaseAtEnd(p *Place)
 	// PayForQueue adds the size of a Queue to the memory that is charged for the call.
 	PayForQueue()
@@ -74,13 +75,15 @@ type Request interface {
 
 // Selector answers which callees may get a call.
 type Selector interface {
-	// Resolve returns the procedure that gets the call now. Without one, it returns the exact URI.
+	// Resolve returns the key of the registered procedure or pattern that would get the call now. If there is none, it
+	// returns the called URI as an exact match.
 	Resolve() registry.ProcedureKey
 	// Class returns the properties by which a queue groups the call with similar calls, apart from its selection key.
 	Class(list *registry.CalleeList) Class
 	// Keyed reports whether the key of the call selects its callee, or the call names its callee.
 	Keyed(list *registry.CalleeList) bool
-	// KeyPrefers reports whether the hash weight of the call's key is at least as high for callee as for other.
+	// KeyPrefers reports whether the call's routing key ranks the first callee at least as high as the second, by their hash
+	// weights for that key.
 	KeyPrefers(callee, other *registry.Entry) bool
 	// DealtByOwner reports whether the call's callee is chosen by the one router that owns the procedure, instead of by each
 	// caller's router.

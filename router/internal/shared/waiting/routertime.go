@@ -28,11 +28,12 @@ type routerAccount[R comparable] struct {
 	phase float64
 }
 
-// CountCalls turns off sharing by time, so that the arbiter shares the callee by number of calls. That is the default.
+// ShareByCallCount makes the waiting routers share the callee by number of calls, instead of by running time. That is the
+// default.
 func (a *Arbiter[R]) CountCalls() { a.usage = nil }
 
-// ShareTime makes the routers share the callee by running time, and charges them for their usage until now. It must be
-// called after each Ask and after the end of each call, before Grant.
+// ShareByTime makes the waiting routers share the callee by running time, and updates how long each router's calls have run.
+// It must be called after each SetRequest and after the end of each call, before Grant.
 func (a *Arbiter[R]) ShareTime(usageOf func(R) contract.Usage, now time.Time) {
 	if a.usage == nil {
 		a.usage = &routerUsageTable[R]{}
@@ -62,8 +63,8 @@ func (a *Arbiter[R]) ShareTime(usageOf func(R) contract.Usage, now time.Time) {
 	})
 }
 
-// Charges reports whether any router had waiting or running calls at the last ShareTime. The arbiter should be kept while
-// this is true, because discarding it loses the record of each router's usage.
+// TracksUsage reports whether the callee is shared by running time, and some router had waiting or running calls at the last
+// update. The arbiter should be kept while this is true, because discarding it loses the record of each router's usage.
 func (a *Arbiter[R]) Charges() bool { return a.usage != nil && a.usage.weight > 0 }
 
 func (l *routerUsageTable[R]) accountOf(from R) *routerAccount[R] {
@@ -77,7 +78,7 @@ func (l *routerUsageTable[R]) accountOf(from R) *routerAccount[R] {
 	return added
 }
 
-// precedesByTime reports whether the router of a.claims[i] may send its next call before that of a.claims[j], when they
+// precedesByTime reports whether the router of a.requests[i] may send its next call before that of a.requests[j], when they
 // share the callee by time. free is the capacity to distribute, in calls, and parts holds how much of it each router has
 // received already.
 //

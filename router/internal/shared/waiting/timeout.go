@@ -36,8 +36,8 @@ type queueTimeout struct {
 	call *Call
 	// allowed is the call's maximum wait, and used is the part of it that the call has spent in earlier sub-queues.
 	allowed, used time.Duration
-	// watch is the stopwatch that times this wait, and lists it at watch.waits[index]. It is nil while the timeout is
-	// suspended. The call is refused when the stopwatch's reading reaches ends.
+	// stopwatch times this wait, and lists it at stopwatch.waits[index]. It is nil while the timeout is suspended. The call
+	// is refused when the stopwatch's reading reaches expiresAt.
 	watch *stopwatch
 	ends  time.Duration
 	index int
@@ -52,7 +52,8 @@ func (w *queueTimeout) before(other *queueTimeout) bool {
 // stopwatch measures how long the calls of one sub-queue have waited at a concurrency limit.
 type stopwatch struct {
 	waits indexedHeap[*queueTimeout]
-	// elapsed is the time measured up to started. started is zero while the stopwatch is stopped.
+	// elapsed is the time measured before the stopwatch was last started. started is the time of that start, or zero while
+	// the stopwatch is stopped.
 	elapsed time.Duration
 	started time.Time
 	// deadline is when the first call in waits is refused. deadline and index are valid while the stopwatch is in
@@ -92,12 +93,13 @@ func (t *blockedCallee) atLimit() bool {
 	return t.occupancy == Occupied || t.occupancy == Unconfirmed && t.reason == Limit
 }
 
-// timeouts is the state of a queue for queue.timeout.
+// timeouts tracks when a queue's calls must be refused because they have waited longer than queue.timeout.
 type timeouts struct {
-	// running holds exactly the stopwatches that are running and have calls, earliest deadline first.
+	// running holds the timeout clocks of exactly those sub-queues whose calls are now using up their queue.timeout,
+	// earliest deadline first.
 	running indexedHeap[*stopwatch]
-	// limitCounts covers all callees that the queue waits for. It decides whether the queue timeout runs for the calls that
-	// any callee may receive.
+	// limitCounts counts how many of all the callees that the queue waits for are at their concurrency limit. It decides
+	// whether the queue timeout runs for the calls that any callee may receive.
 	limitCounts
 }
 
@@ -207,8 +209,8 @@ func (q *Queue) updateBlocked(t *blockedCallee, why Reason, occupancy Occupancy)
 	}
 }
 
-// occupancyAfter returns whether to assume that the callee is at its concurrency limit, once its reason for accepting no
-// calls changes to why.
+// occupancyAfter returns whether to assume that the callee is at its concurrency limit, given its new reason for accepting
+// no calls.
 func (t *blockedCallee) occupancyAfter(why Reason) Occupancy {
 	switch {
 	case why == Paused || why == Gone:

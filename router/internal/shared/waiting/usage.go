@@ -20,17 +20,19 @@ import (
 // caller with one slow call at a time would never pay. The others catch up with each of their calls, so no competitor
 // starves.
 
-// usageTable is the common state of the groups of callers, routers or procedures that compete for callee time if queue.share
-// is Time. startLevel and floor are lower bounds for a competitor's used time, and never decrease.
+// usageTable is the common state of the competitors (groups of callers, routers or procedures) that share callees by running
+// time. A competitor that has used less time is served earlier. The table holds two lower bounds for that used time, which
+// never decrease.
 type usageTable struct {
-	// startLevel is the minimum to which a competitor's used callee time is raised when it begins to wait, so that it cannot
-	// save up time while idle.
+	// minUsedAtStart keeps an idle group of callers, router or procedure from saving up priority. Less used callee time
+	// means earlier service, so its used time is raised to at least this value when it begins to wait.
 	startLevel float64
-	// floor is the minimum to which a competitor's used callee time is raised when it is served. It trails each served
-	// competitor by one call. So a waiting competitor that cannot use its share, for example at its own concurrency limit,
-	// cannot save up time.
+	// minUsedWhenServed keeps a waiting group of callers, router or procedure from saving up priority while it cannot use
+	// its share, for example at its own concurrency limit. Less used callee time means earlier service, so its used time is
+	// raised to at least this value when it is served. The value lags one call behind the used time of those served.
 	floor float64
-	// weight is the sum of the relative shares of all competitors that have waiting or running calls.
+	// weight is the sum of the relative shares of callee time, over all groups of callers, routers or procedures that have
+	// waiting or running calls.
 	weight int
 }
 
@@ -53,7 +55,8 @@ type account struct {
 	// can also be raised to the lower bounds in usageTable, so that unused time is not saved up.
 	used float64
 	at   time.Time
-	// usedWhenServed is the used callee time as of the last permission to send a call.
+	// usedWhenServed is how long the calls had occupied the callees (the field used) when a call was last allowed to be
+	// sent.
 	usedWhenServed float64
 	// served is how many times this group of callers, router or procedure has been allowed to send calls.
 	served int
@@ -68,8 +71,9 @@ func (a *account) usedAt(now time.Time) float64 {
 	return a.used + now.Sub(a.at).Seconds()*float64(a.places)/float64(a.weight)
 }
 
-// compare orders two competitors of equal weight by their number of running or reserved calls, and then by used callee time.
-// The passing of time does not change the result.
+// compare decides which of two equally weighted groups of callers or procedures is served first: the one with fewer running
+// or reserved calls, and then the one that has occupied the callees for less time. The passing of time does not change the
+// result.
 func (a *account) compare(other *account) int {
 	if a.places != other.places {
 		return cmp.Compare(a.places, other.places)
@@ -82,7 +86,8 @@ func (a *account) compare(other *account) int {
 	return cmp.Compare(a.usedAt(latest), other.usedAt(latest))
 }
 
-// update adds the time that the calls of a have run since the last update, and then sets its current usage to next.
+// update adds to the record a the time that its calls have run since the last update. It then stores next as the record's
+// number of running calls, weight and waiting state.
 func (l *usageTable) update(a *account, next currentUsage, now time.Time) {
 	used := a.usedAt(now)
 	if a.served == 1 && used > a.used {
@@ -104,8 +109,9 @@ func (l *usageTable) update(a *account, next currentUsage, now time.Time) {
 	}
 }
 
-// serve records that the competitor a was allowed to send a call, and raises the table's lower bounds for used time. update
-// must have been called for a just before.
+// recordServed records that a group of callers, router or procedure was allowed to send a call. It also raises the minimum
+// callee time that the others are deemed to have used, so that they cannot save up priority. update must have been called
+// for the record a just before.
 func (l *usageTable) serve(a *account) {
 	a.used = max(a.used, l.floor)
 	l.floor = max(l.floor, a.usedWhenServed)
@@ -114,6 +120,6 @@ func (l *usageTable) serve(a *account) {
 	a.served++
 }
 
-// isSettled reports whether the usage record a can be deleted: it has no waiting or running calls, and a new record would
-// begin with at least as much used time.
+// canForget reports whether a record of used callee time can be deleted without affecting fair sharing. That requires that
+// it has no waiting or running calls, and no more used time than every newcomer is assigned anyway.
 func (l *usageTable) isSettled(a *account) bool { return !a.active() && a.used <= l.startLevel }

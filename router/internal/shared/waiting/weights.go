@@ -38,8 +38,8 @@ func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
 	c.due = a.round + strides*c.stride()
 }
 
-// share divides free, the number of further calls that the callee accepts, among the waiting routers. It returns each
-// router's part, in the order of a.claims.
+// divideCapacity distributes the callee's free capacity, counted in calls, among the waiting routers. It returns each
+// router's part, in the order of a.requests.
 //
 // A router that has not yet reported back after its last permission to send gets a part too, which stays free until it does.
 // Otherwise short calls would go to the nearest router, whatever its weight.
@@ -80,7 +80,8 @@ func (c *claim[R]) demand(now time.Time) int {
 	return c.Calls - c.held()
 }
 
-// charge postpones the router's next turn (c.due) in proportion to the number of calls that it was just allowed to send.
+// advanceDue moves a router back in the weighted round-robin order for the callee, in proportion to the number of calls that
+// it was just allowed to send.
 func (a *Arbiter[R]) charge(c *claim[R]) {
 	calls := min(c.reserved, c.Calls)
 	a.round = max(a.round, c.due+float64(calls-1)*c.stride())

@@ -44,11 +44,12 @@ type agenda struct {
 	queue, backlog []Key
 	// ticked is true if Tick was called since the last Run.
 	ticked bool
-	// derived counts the election candidates evaluated since the last SetTime, so that all calls of Run in between share one
-	// work limit.
+	// evaluations counts the election candidates evaluated since the last SetTime, so that all calls of Run in between share
+	// one work limit.
 	derived int
-	// moving lists the local sessions that move to a new term or another election. They are evaluated right after their old
-	// term ends, so that other routers never see their procedures as free for a standby to take.
+	// evaluateFirst lists the local sessions that have just ended a term as active instance in order to be elected again,
+	// possibly for another service. They are evaluated ahead of all other work, so that other routers never see their
+	// procedures as free for a standby to take.
 	moving []seatKey
 	timers timers
 	// polls holds the timers of election candidates that must check a condition repeatedly, because no event signals its
@@ -59,8 +60,8 @@ type agenda struct {
 // pendingWork is the scheduling state of one election.
 type pendingWork struct {
 	queued bool
-	// awaited is true if the router has asked to be notified, through Out.Settled, when the election has no queued work
-	// left.
+	// notifyWhenDone is true if the router has asked to be notified, through Out.Processed, when the election has no queued
+	// work left.
 	awaited bool
 	// due holds the local sessions to evaluate when the election is processed next, and allDue is true if all must be
 	// evaluated. Other standbys are skipped unless they are next to take over, so the cost of a change does not depend on
@@ -174,8 +175,8 @@ func (m *Machine) Pending(key Key) bool {
 	return el != nil && el.queued
 }
 
-// Await reports whether an election has queued work, and does not block. If so, it requests a notification: the election is
-// listed in Out.Settled when that work is done.
+// NotifyWhenDone reports whether an election has queued work, and does not block. If so, the election is listed in
+// Out.Processed when that work is done.
 func (m *Machine) Await(key Key) (pending bool) {
 	el := m.elections[key]
 	if el == nil || !el.queued {
@@ -256,7 +257,8 @@ func (m *Machine) stepLimit() int {
 	return minDerivations
 }
 
-// next dequeues the next election to process, and reports whether there is one. It uses the backlog only at ticks.
+// next dequeues the next election to process, and reports whether there is one. Elections left over from earlier calls of
+// Run (the backlog) are dequeued only after a timer tick.
 func (a *agenda) next() (key Key, ok bool) {
 	from := &a.queue
 	if len(a.queue) == 0 && a.ticked {
@@ -306,8 +308,8 @@ func (m *Machine) nextOf(list *registry.CalleeList) *registry.Entry {
 	return m.cache.next
 }
 
-// processElection evaluates the local sessions in el that are marked for it, are not standbys or are next to take over. It
-// deletes el if its state is no longer needed.
+// processElection evaluates three kinds of local sessions in the election el: sessions queued for evaluation, sessions that
+// are not standbys, and the standby that is next to take over. It deletes el if its state is no longer needed.
 func (m *Machine) processElection(el *election) {
 	list := m.list(el.key)
 	m.compare(el, list)

@@ -29,17 +29,18 @@ type seat struct {
 	// finish its handover after that resource is deleted.
 	settings *registry.Failover
 	// pool is true if the service was last configured as load-balanced, with roundrobin or random. It is cleared when one of
-	// the session's registrations starts to get calls only while the session is the service's active instance.
+	// the session's procedures is switched to active/standby routing.
 	pool bool
 
-	// former is set if the session has just ended its term as active instance only to be elected again. It describes that
-	// term, and gives the session priority over the standbys. The session's next evaluation consumes it.
+	// previousTenure describes the term as active instance that the session has just ended in order to be elected again, or
+	// is nil. It gives the session priority over the standbys, and is cleared when the session is next evaluated.
 	former *standing.Tenure
-	// wasIncumbent is true if the callee was active by its invocation policy alone when another router began the election.
-	// The candidate's next evaluation clears it.
+	// wasActiveByPolicy is true if the callee was getting the calls by its invocation policy alone when another router
+	// started an election for the procedure, as after failover was configured. The candidate's next evaluation clears it.
 	wasIncumbent bool
-	// mainElection is nil unless the session is temporarily taking over this single procedure while services are being
-	// merged. It then identifies the other election, in which the session is already active. See standin.go.
+	// mainElection is nil except while an edit merges services. An outgoing active instance may then temporarily take over a
+	// single procedure that its open calls depend on. In its state for that procedure, mainElection identifies the service
+	// or procedure for which it was already active. See temporarytakeover.go.
 	mainElection *Key
 	// cause is the reason why the candidate becomes active. It is published to the other routers once the candidate has
 	// enough votes.
@@ -52,8 +53,8 @@ type seat struct {
 	ejections int
 	// cutOffEnded is when this router regained contact with the other routers after a network partition.
 	cutOffEnded time.Time
-	// passedOver is the registration sequence number of the last standby that was logged as unable to take over. It prevents
-	// repeated warnings.
+	// lastLoggedUnfitStandby identifies, by the sequence number of its registration, the last standby that was logged as
+	// unable to take over. It prevents repeated warnings.
 	passedOver uint64
 	ineligible ineligibility
 	ejection   ejection
@@ -171,8 +172,8 @@ func (m *Machine) deriveSession(key Key, session wamp.ID) {
 	}
 }
 
-// derive evaluates the candidate c. If the state that c publishes to other routers is outdated, derive only updates it.
-// Otherwise it makes at most one phase transition, or else answers c's lease requests.
+// evaluate advances the election candidate c by one step. If the state that c publishes to other routers is outdated, it
+// only updates that state. Otherwise it makes at most one phase transition, or else answers c's lease requests.
 func (m *Machine) derive(c *candidate) {
 	m.Derivations++
 	c.pollsAt = noTime
@@ -272,8 +273,8 @@ func (m *Machine) advance(c *candidate) {
 	default:
 		m.countVotes(c)
 	}
-	// If the procedure is about to join a service, keep c.former, which gives the previously active session priority in the
-	// service's election.
+	// If the procedure is about to join a service, keep c.previousTenure, which gives the previously active session priority
+	// in the service's election.
 	if c.former == former && m.ServiceFor(c.key) == "" {
 		c.former = nil
 	}

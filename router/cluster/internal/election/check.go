@@ -103,8 +103,8 @@ func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
 	return nil
 }
 
-// checkOneTerm verifies that the session of own is not the elected callee of any procedure in two elections at once. t is
-// the set of procedures of own's term, or nil for a standby.
+// checkOneTerm verifies that a session is not the elected callee of any procedure in two elections at once. The parameter
+// own is the session's state in one election, and t is the set of procedures that it stands for there, or nil for a standby.
 func (m *Machine) checkOneTerm(own tenure.Record, t *tenure.ScopeState) error {
 	isActive := func(r tenure.Record) bool { return r.Session == own.Session && r.Phase.Holds() && r.Term != 0 }
 	if !isActive(own) {

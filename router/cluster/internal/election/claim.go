@@ -13,8 +13,9 @@ import (
 const (
 	// successorWait is how long a formerly active instance waits in phase HandedOver for its successor to become active.
 	successorWait = 5 * time.Second
-	// cutOffMemory is how long an active instance still yields to a second active instance after its router has rejoined the
-	// cluster. The other routers' registrations arrive within that time.
+	// yieldAfterPartition is how long, after its router has rejoined the cluster, an active instance still steps down in
+	// favor of an instance that was elected during the network partition. The other routers' registrations arrive within
+	// that time.
 	cutOffMemory = 3 * time.Second
 )
 
@@ -24,8 +25,8 @@ func (m *Machine) mayClaim(c *candidate) bool {
 	switch {
 	case !c.entry.Eligible(), m.ServiceFor(c.key) != "", c.key.IsService() && c.declared == nil:
 		return false
-	// The session has registrations that an edit has moved out of this service. They would get calls although the routers'
-	// votes do not cover them.
+	// An edit has removed some of the session's procedures from this service, but their registrations still refer to it. If
+	// the session were elected now, they would get calls although the routers have not voted on these procedures.
 	case m.rosters[c.key][c.entry.Session].hasMisplaced():
 		return false
 	case c.former == nil && m.nextOf(c.list) != c.entry:
@@ -35,9 +36,10 @@ func (m *Machine) mayClaim(c *candidate) bool {
 	return !m.isPreceded(c, resumes, nil)
 }
 
-// isPreceded reports whether c must not ask for votes yet, because a session in another election has priority for some of
-// the same procedures. If so, c is evaluated again when that session's state changes. resumes is true if c was active and
-// only needs a new term. Competitors whose procedures overlap except, which may be nil, are ignored.
+// mustYieldToCompetitor reports whether the candidate c must not ask for votes yet, because a session in another election
+// has priority for some of the same procedures. If so, c is evaluated again when that session's state changes. resumes is
+// true if c was active and only needs a new term. If the parameter except is not nil, competitors whose procedures overlap
+// that set are ignored.
 func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.ScopeState) bool {
 	strict := m.needsMajority(c.list)
 	isAhead := func(other tenure.Record) bool {
@@ -86,9 +88,9 @@ func (m *Machine) beginClaim(c *candidate) {
 	case predecessor != nil:
 		t.Cause = predecessor.Standing().Handover
 		t.Pinned = t.Cause == standing.Switchover
-		// Forced means that a switchover knowingly chose an instance that lacks procedures. After an edit, c may lack
-		// procedures that were not required when it was chosen, so copy the flag from the replaced instance. Routers with
-		// link protocol 6 do not set it there.
+		// The flag Forced means that a user knowingly switched over to an instance that lacks required procedures. c may
+		// also lack procedures only because a later edit added them, so set the flag only if the replaced instance has it
+		// too. Older routers (link protocol 6) never set it on the replaced instance.
 		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < protocol.Scopes
 		t.Forced = t.Pinned && c.next.Incomplete && (predecessor.Standing().Forced || isOlder)
 	default:
@@ -156,9 +158,10 @@ func (m *Machine) awaitSuccessor(c *candidate) {
 	m.wakeAt(c, deadline)
 }
 
-// needsFailback reports whether c is a preferred instance that has ended and handed over, and must wait for
-// failover.failbackAfter if it restarts. Its ended registration must then keep naming the successor, or the restarted
-// instance would be elected again after each crash. It is false at a draining router.
+// needsFailback reports whether c is a preferred instance that has left and handed over to a less preferred one. If c
+// restarts, it must wait for failover.failbackAfter before it is active again. Its ended registration therefore keeps naming
+// the successor; otherwise a crashing instance would be elected again after each restart. The result is false at a draining
+// router.
 func needsFailback(c *candidate) bool {
 	if !c.next.Left || c.next.Away || c.pool || c.entry.Member.Draining.Load() {
 		return false

@@ -16,17 +16,18 @@ import (
 // This file compares the instances of a service by the required procedures that they have registered. The comparison decides
 // which standby takes over when there is no holder (active instance), and whether a standby replaces a healthy holder.
 //
-// For the choice among standbys, each router marks a local candidate as incomplete if another candidate has registered more
-// of the procedures that the manifest lists or, in a tie, more of the latest holder's procedures. All routers order the
-// candidates by this flag. Compared with the holder, all standbys can be incomplete, so the router that names a successor
-// also compares their procedures directly.
+// To choose among standbys, each router flags a local instance as incomplete if another instance has registered more of the
+// procedures that the WampService lists. A tie is decided by the procedures of the most recently active instance. All
+// routers prefer instances without this flag. All standbys can have fewer procedures than the active instance, and so be
+// flagged, so the router that names a successor also compares their procedures directly.
 //
-// A healthy holder is replaced only by a challenger: a standby that has registered all of the holder's procedures, and more.
-// A holder that has never been complete also yields to a standby that adds procedures which the manifest lists or an earlier
-// holder served, even if the standby lacks other procedures of the holder.
+// A standby's procedures let it replace a healthy active instance only if it has registered all of that instance's
+// procedures, and more. There is one exception, for an active instance that has never had all expected procedures: those
+// that the WampService lists or its predecessors served. It also yields to a standby that adds expected procedures, even if
+// the standby lacks some of its other procedures.
 //
-// In a pool, an instance's share of the traffic matters more than its procedures. So only the instances with the highest
-// rank can make another instance incomplete or challenge it.
+// In a load-balanced service, an instance's share of the traffic matters more than its procedures. So only the instances
+// with the highest preference can win against another instance by having more procedures.
 
 // compareDelay is the time from a change of a service's registrations to the comparison of its instances' procedures. There
 // is no delay if no instance is active.
@@ -34,20 +35,20 @@ const compareDelay = 100 * time.Millisecond
 
 // comparison is the result of comparing the instances of a service by the procedures that they have registered.
 type comparison struct {
-	// best holds, for each health level, the highest counts of registered procedures among the instances that could become
-	// active and are at least that healthy.
+	// bestCoverageByHealth is indexed by health level. Each element holds the procedure counts of the most complete instance
+	// that could become active and is at least that healthy.
 	best [succession.Lost + 1]coverage
-	// challengers holds the standbys that have a better set of procedures than the active instance. challenged is that
-	// instance's session.
+	// betterStandbys holds the standbys that should replace the active instance because they offer procedures that it lacks.
+	// comparedActive is the session of the active instance that they were compared with.
 	challengers map[wamp.ID]challenge
 	challenged  wamp.ID
 	// compareAt is when the instances' registered procedures are compared next, or zero if no comparison is scheduled.
 	compareAt time.Time
 }
 
-// coverage measures how completely an instance implements its service. Of the non-optional procedures that it has
-// registered, listed counts those named in the WampService, and served counts those that the most recently active instance
-// registered too.
+// procedureCoverage measures how completely an instance implements its service, by counting the non-optional procedures that
+// it has registered. inManifest counts those named in the WampService, and sharedWithActive those that the most recently
+// active instance registered too.
 type coverage struct{ listed, served int }
 
 func (a coverage) less(b coverage) bool {
@@ -57,7 +58,8 @@ func (a coverage) less(b coverage) bool {
 // challenge holds the timing for a healthy standby that is to replace the active instance because it has a better set of
 // procedures.
 type challenge struct {
-	// since is when the standby was first found to have better procedures, and dueAt is when it may take over.
+	// since is when the standby was first found to offer procedures that the active instance lacks, and dueAt is when it may
+	// take over.
 	since, dueAt time.Time
 }
 
@@ -95,12 +97,12 @@ func (m *Machine) compare(el *election, list *registry.CalleeList) {
 	m.comparePermissions(el)
 }
 
-// leastRank returns how strongly an instance must be preferred for its procedures to set the standard for the other
-// instances. In a load-balanced service, that is the highest preference rank of a healthy instance. Other services have no
-// minimum.
+// minComparedRank returns the preference rank that an instance needs in order to win against other instances by having more
+// procedures. In a load-balanced service, that is the highest rank of any healthy instance. Other services have no minimum.
 func (m *Machine) leastRank(el *election, list *registry.CalleeList) (rank int) {
 	if !m.isPool(el.key) {
-		return math.MinInt // an instance that keeps failing has a negative preference rank
+		// Return no minimum instead of 0, since an instance that keeps failing has a negative preference rank.
+		return math.MinInt
 	}
 	for i := range list.Entries {
 		e := &list.Entries[i]
@@ -137,8 +139,9 @@ func (m *Machine) isRestartOfFailedRelease(el *election, e *registry.Entry) bool
 	return t.hasFailed(m.now) && r.has(t.procedure) && !r.registeredAt.Before(t.failedAt) && m.now.Sub(r.registeredAt) < t.probationTime()
 }
 
-// coverageOf counts how many of the service's expected procedures the instance e has registered. Registrations that were
-// refused under the policy single are added to both counts of the result, because other routers know only their number.
+// coverageOf counts how many of the service's expected procedures the instance e has registered. Under the policy single, a
+// REGISTER that was refused because another instance has the procedure counts as well. Other routers learn only how many
+// were refused, and not which, so that number is added to both fields of the result.
 func (m *Machine) coverageOf(el *election, e *registry.Entry) coverage {
 	r := m.rosters[el.key][e.Session]
 	s := m.declared[el.key]
@@ -189,11 +192,11 @@ func (m *Machine) findChallengers(el *election, list *registry.CalleeList, holde
 	return found
 }
 
-// expectedProcedures lists the required procedures that the active instance should serve. Both lists are empty if it serves
-// them all.
+// expectedProcedures holds the non-optional procedures that a service's active instance should serve, from two sources: the
+// WampService and the previously active instances. The zero value means that the instance lacks none of them.
 type expectedProcedures struct {
-	// listed holds the procedures that the manifest names, and earlier the procedures that previously active instances
-	// served.
+	// inManifest holds the procedures that the WampService names. previouslyServed holds the procedures that previously
+	// active instances served.
 	listed, earlier []Key
 }
 
@@ -228,8 +231,8 @@ func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, nee
 	hasMore := m.sizeOf(el.key, standby) > m.sizeOf(el.key, holder) && len(lackedBy(own, other)) <= refused
 	listed := succession.Differ(needed.listed, own.serves, other.serves)
 	earlier := succession.Differ(needed.earlier, own.serves, other.serves)
-	// A switchover or drain deliberately gave up the procedures that the new active instance lacks. So they are no advantage
-	// for a standby that was already registered then.
+	// A user chose the active instance by a switchover or drain, although it lacks procedures of its predecessor. A standby
+	// that was already registered then must not undo that choice by having those procedures.
 	if cause := holder.Standing().Cause; cause == standing.Switchover || cause == standing.InstanceDrained {
 		if standby.Place() <= holder.Standing().Horizon {
 			earlier.Gained = 0

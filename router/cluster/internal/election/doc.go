@@ -13,7 +13,7 @@
 //     record, which only its own router writes. Candidates are ordered by their first registration; the field Place is a
 //     position in this order of succession.
 //   - A candidate is drained if spec.traffic gives it no calls, and barred if its role may not register a required procedure
-//     (permission.go). Its record has one flag for both, and one for all causes of exclusiveness; marks.go separates the
+//     (permission.go). Its record has one flag for both, and one for all causes of exclusiveness; flagcauses.go separates the
 //     causes.
 //   - Package tenure defines claim, tenure, term, scope, holder, lease and overlap. The scope of a tenure is the set of
 //     procedures that its router declared for the election when the tenure began. The holder gets the calls. In a pool all
@@ -46,13 +46,13 @@
 //     (lease.go). Package tenure proves P8 of docs/guarantees.md for any choice of candidate. A claim also waits for the
 //     votes of all reachable routers, for at most 2 s. A holder whose voters are only late is suspended, and keeps its term.
 //     A holder that loses its majority resumes.
-//  3. Handover. The holder's router always replaces the holder in the same steps: long calls finish (runout.go), the job
+//  3. Handover. The holder's router always replaces the holder in the same steps: long calls finish (longcallwait.go), the job
 //     stops, the remaining calls finish, the tenure ends (handover.go). A session that is about to end requests a handover
 //     (leave.go). If the declarations give the holder another scope, it takes these steps and resumes. If they merge
 //     elections into one service, the holders of these elections take each step together (grouping.go). Meanwhile a holder's
 //     session, even a drained one, may claim a single procedure of that service that has no holder, as a stand-in
-//     (standin.go). It does so if its job or open calls may be waiting for the procedure. It also does so if it has ended
-//     its tenure for the procedure ahead of the other holders, so that no standby takes the procedure.
+//     (temporarytakeover.go). It does so if its job or open calls may be waiting for the procedure. It also does so if it
+//     has ended its tenure for the procedure ahead of the other holders, so that no standby takes the procedure.
 //
 // # Progress
 //
@@ -70,7 +70,7 @@
 //   - A claim waits for the last lease to end, and for an instance that is reconnecting (positions.go). In a strict election
 //     it needs a majority.
 //   - A handover waits for calls and the job. A failback, and a session that is leaving, can wait without limit. A
-//     switchover fails if its successor is unfit, and without force if it times out (runout.go, switchover.go).
+//     switchover fails if its successor is unfit, and without force if it times out (longcallwait.go, switchover.go).
 //   - A failback waits for failbackAfter, and a standby with more procedures for probationTime. Both times grow with
 //     failures (history.go).
 //   - A hung holder stays unless it is ejected. A holder whose job fails stays unless it belongs to a pool (pooljob.go).
@@ -80,17 +80,18 @@
 //     A bar caused by another role's registration outlasts that registration. A session whose registration was revoked for
 //     lack of permission gets no lease (permission.go).
 //   - An exclusive holder stays exclusive after its declaration is deleted. A candidate that claims while the lease of a
-//     deleted declaration lasts is exclusive too (marks.go).
+//     deleted declaration lasts is exclusive too (flagcauses.go).
 //
 // If a flag is not recomputed each time that its candidate is evaluated, its comment must say what clears it.
 //
 // # Names in the code
 //
-//   - A seat is a candidate's local state, which only its own router knows. The standing is the state that it publishes.
+//   - A candidateState is known only to the candidate's own router. Package standing defines the state that is published.
 //   - A candidacy is the record that represents a session in the election of a service.
-//   - To derive a candidate is to evaluate it: to recompute its standing and phase from the current state.
-//   - To regroup is to resume. Partners are the holders whose elections an edit merges into one service.
-//   - A run-out is the first step of a planned handover, in which the holder serves on until its long calls have ended.
+//   - To evaluate a candidate is to recompute its published state and its phase from the current state.
+//   - A re-election is how a holder resumes. Partners are the holders whose elections an edit merges into one service.
+//   - The long-call wait is the first step of a planned handover, in which the holder serves on until its long calls have
+//     ended.
 //   - A record is away if its router has told the instance to reconnect elsewhere.
 //   - A recalled job has been asked to stop.
 //

@@ -15,7 +15,8 @@ import (
 // ejection remembers that the active instance was ejected for failing calls, even after the ejection has expired. It is
 // cleared when no handover is due any more, and when the session is no longer active.
 type ejection struct {
-	// pending is true if the active instance was ejected for failing calls at some time while the current handover was due.
+	// pending is true if the active instance was ejected for failing calls, and has yet to be replaced. It stays true when
+	// the ejection expires, for as long as a handover is due.
 	pending bool
 	// procedures holds the procedures for which the active instance was ejected, because it failed several of their calls in
 	// a row.

@@ -18,9 +18,9 @@ import (
 // each session has one extra replicated entry, called its candidacy, and the session's registrations only refer to the
 // service. So a take-over changes two entries, however many procedures there are.
 //
-// The set of procedures that an instance was elected for never changes, and a registration moves to another election only
-// while its session is neither collecting votes nor active for it. So when an edit changes the set, the active instance
-// hands over to itself: see regroup.
+// An instance is elected for a fixed set of procedures. A registration moves to another election only while its session is
+// neither collecting votes nor active for it. So when an edit changes a service's procedures, the active instance ends its
+// term and is elected again for the new set: see beginReelection.
 
 // service holds the procedures of a WampService as this router knows it, and the roles with which its instances have logged
 // in.
@@ -67,8 +67,9 @@ func (m *Machine) Declare(procedures []*registry.Procedure) {
 		for i := range list.Entries {
 			e := &list.Entries[i]
 			m.noteRoster(p, nil, e)
-			// A session leaves a service's election if none of its registrations refers to the service. The registrations of
-			// a service that was load-balanced until now lack that reference, so evaluate them first to add it.
+			// An edit has changed this service from load balancing to active/standby, so its registrations do not name the
+			// service yet. Update them first: a session is removed from a service's election if none of its registrations
+			// names the service.
 			if e.Member == m.self && !list.Open() && m.serviceHeldFor(p.Key, e) != "" {
 				m.agenda.moving = append(m.agenda.moving, seatKey{p.Key, e.Session})
 			}
@@ -203,9 +204,9 @@ func (m *Machine) isOutdated(c *candidate) bool {
 	return c.next.Scope != m.declaredScope(c.key)
 }
 
-// serviceHeldFor returns the id of the service in which e's session was elected for procedure, if the registration e does
-// not refer to that service yet. Otherwise it returns "". This happens when an edit turns a load-balanced service into a
-// service with standbys.
+// serviceElectedFor handles an edit that changes a service from load balancing to active/standby. The session of the
+// registration e may then already be the service's elected instance, while e does not name the service yet. In that case it
+// returns the service's id, and otherwise "".
 func (m *Machine) serviceHeldFor(procedure Key, e *registry.Entry) string {
 	if e.Standing().Service != "" || m.failoverOf(procedure) == nil || procedure.IsService() {
 		return ""
@@ -266,7 +267,8 @@ func (m *Machine) deriveGroup(c *candidate) {
 	s.Service = wanted
 	joined := m.ensureCandidacy(key, c.entry, position)
 	joined.pool = false
-	// Move the flag Unreachable from the registration to the session's entry in the service's election.
+	// Within a service, reachability is published once per session, so move the flag Unreachable from the registration to
+	// the session's entry in the service's election.
 	if s.Unreachable {
 		s.Unreachable = false
 		joined.next.Unreachable = true
@@ -337,8 +339,8 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 	return false
 }
 
-// holderOf returns the elected callee of list, or nil. For a procedure of a service, it returns the active instance's
-// registration only once that registration has been attached to the service.
+// electedCalleeOf returns the elected callee in list, or nil. If the procedure belongs to a service, it returns nil until
+// the active instance's registration names that service.
 func holderOf(list *registry.CalleeList) *registry.Entry {
 	holder := list.Holder()
 	if holder == nil || !list.Tenure(holder).Phase.Holds() {
@@ -373,13 +375,14 @@ func (m *Machine) regroup(c *candidate) {
 	}
 	session := c.entry.Session
 	moves := c.key.IsService() && m.isOutdated(c)
-	// The next election must not treat the callees that are already registered as newly arrived.
+	// Record the newest callee's position, so that the next election does not mistake the existing callees for newly
+	// registered ones.
 	if m.isOutdated(c) || former.Term == 0 {
 		former.Horizon = max(former.Horizon, m.latestPosition(c))
 	}
-	// Evaluate at once the session's other elections that the edit merges into the same service. A registration cannot join
-	// a service while its session is active there for the old set of procedures, and a standby could take its procedure in
-	// the meantime.
+	// The session may also be active for other procedures that the edit merges into the same service. Evaluate those
+	// elections at once. Until their terms end, registrations cannot move to the merged service, and a standby could take
+	// their procedures.
 	for _, t := range m.partners(c) {
 		if t.Has(func(partner tenure.Record) bool { return partner.Session == session }) {
 			m.agenda.moving = append(m.agenda.moving, seatKey{t.Election(), session})
@@ -396,8 +399,9 @@ func (m *Machine) regroup(c *candidate) {
 	m.agenda.moving = append(m.agenda.moving, seatKey{c.key, session})
 }
 
-// latestPosition returns the largest registration sequence number or take-over position among the candidates of c's election
-// and the callees of c's procedures. A callee with a larger value has registered later than all of them.
+// latestPosition returns the position of the newest callee among the candidates of c's election and the callees of c's
+// procedures. It is the maximum of their registration sequence numbers and take-over positions, so a callee with a larger
+// value has registered later than all of them.
 func (m *Machine) latestPosition(c *candidate) (latest uint64) {
 	for _, key := range append(m.proceduresOf(c.key, c.entry.Session), c.key) {
 		list := m.list(key)

@@ -19,7 +19,7 @@ import (
 // The holder (the active instance) is replaced by its own router, in the same steps whatever the cause:
 //
 //  1. Active: the successor must answer a ping, unless the holder is gone or succeeds itself. Long calls finish; see
-//     runout.go.
+//     longcallwait.go.
 //  2. Stopping: the job is asked to stop, and has finishWithin to release the lease. Calls are still delivered.
 //  3. Finishing: new calls wait until the open calls have ended. The open calls may still call their own service.
 //  4. The holder names its successor, claims again itself, or becomes a standby.
@@ -43,7 +43,8 @@ const (
 
 // handoverPlan describes a handover that is due: its successor and its cause.
 type handoverPlan struct {
-	// to is the successor, or nil. regroups is true if the active instance succeeds itself, in a new term.
+	// to is the successor, or nil. reelects is true if the active instance is not replaced, but ends its term to be elected
+	// again.
 	to       *registry.Entry
 	regroups bool
 	cause    standing.Cause
@@ -78,7 +79,8 @@ func (m *Machine) advanceHolder(c *candidate) {
 	case c.phase == Stopping:
 		m.setCallbacks(c, m.pausedNeedCallbacks(c))
 		if m.mayPause(c, next) {
-			// Open calls are counted only in the next evaluation, when no new call can be delivered.
+			// Count the open calls only in the next evaluation. By then the new phase is in effect, and keeps new calls from
+			// being delivered.
 			m.enter(c, Finishing)
 		}
 	case !m.mayComplete(c, next):
@@ -93,9 +95,9 @@ func (m *Machine) advanceHolder(c *candidate) {
 	}
 }
 
-// noteDue records whether the active instance c is to be replaced, and starts or ends the wait for its long-running calls
-// accordingly. If no handover is due, it forgets the causes of the last handover, and a session that is shutting down stops
-// waiting for this election.
+// recordHandoverDue records whether the active instance c is to be replaced, and starts or ends the wait for its
+// long-running calls accordingly. If no handover is due, it clears the remembered reasons for one, such as an ejection. A
+// session that is shutting down then no longer waits for this handover.
 func (m *Machine) noteDue(c *candidate, next handoverPlan, due bool) {
 	if due && canRunOut(c, next) {
 		m.joinRunOut(c, next)
@@ -140,7 +142,9 @@ func (m *Machine) complete(c *candidate, next handoverPlan) {
 // dueHandover returns the handover that is due for the active instance c, and reports whether there is one.
 func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 	s := &c.next
-	if m.isOutdated(c) || c.outlastsElection() { // no successor is chosen, since the standbys are leaving this election
+	// After a configuration change, c only ends its term. No successor is chosen, since the standbys are leaving this
+	// election.
+	if m.isOutdated(c) || c.outlastsElection() {
 		c.switchover = nil
 		return handoverPlan{regroups: !s.Left && c.list.Held}, true
 	}
@@ -210,8 +214,8 @@ func (m *Machine) successor(c *candidate) handoverPlan {
 	return handoverPlan{}
 }
 
-// choose returns the standby that should replace the active instance c according to succession.Choose, or nil, and the
-// reason. It ignores the standbys in except.
+// chooseSuccessor returns the standby that should replace the active instance c, or nil, and the reason; see
+// succession.Choose. The parameter except lists standbys to ignore.
 func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
 	s := &c.next
 	active := &succession.Active{
@@ -231,7 +235,8 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 			}
 			standby := instanceOf(e, i)
 			standby.Requested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
-			standby.Settled = standby.Settled && c.declared != nil // no failback without failover settings: c may be preferred too
+			// Without failover settings, this router cannot tell whether c is preferred too, so it allows no failback.
+			standby.Settled = standby.Settled && c.declared != nil
 			standby.Supersedes = m.supersedes(c, e)
 			if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
 				covered := m.coverageOf(c.election, e)
@@ -322,8 +327,8 @@ func (m *Machine) noteUnfit(c *candidate, next handoverPlan, why string, best bo
 	}
 }
 
-// mayProceed reports whether the successor's health and the long calls of the active instance c allow the handover next to
-// begin or continue.
+// mayProceed reports whether a handover from the active instance c may begin or continue, given the successor's health and
+// c's long-running calls.
 func (m *Machine) mayProceed(c *candidate, next handoverPlan) bool {
 	switch {
 	case !next.planned, c.reregistered:
@@ -434,8 +439,8 @@ func (s *seat) finishWithin() time.Duration {
 	return s.settings.FinishWithin
 }
 
-// workOf returns the open calls that c must finish before a handover. The result is empty if the handover has stopped
-// waiting for all of them.
+// callsToFinish returns the open calls that the active instance c must finish before it is replaced. The result is empty if
+// the handover has given up waiting for all of them.
 func (m *Machine) workOf(c *candidate) contract.Work {
 	work := m.openWorkOf(c)
 	if len(work.Long) > 0 && !work.HasShort && len(c.awaited(m.now, work.Long)) == 0 {
@@ -444,9 +449,10 @@ func (m *Machine) workOf(c *candidate) contract.Work {
 	return work
 }
 
-// openWorkOf returns the open calls of the callee c that matter to a handover. A call that has ended for its caller may
-// still be running, so it is included for another failover.finishWithin. If the invocation policy chooses the callee, as
-// with load balancing, the result is empty unless a call that c received as the elected callee is still open.
+// openCallsOf returns the open calls of the callee c that a handover has to consider. A call that has ended for its caller,
+// as by a timeout, may still be running, so it is included for another failover.finishWithin. If the invocation policy
+// chooses the callee, as with load balancing, the result is empty unless a call that c received as the elected callee is
+// still open.
 func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	ended := m.now.Add(-c.finishWithin())
 	scope := tenure.ScopeOf(c.key)
@@ -469,7 +475,9 @@ func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	case work.Done(), !c.pool && !c.outlastsElection() && !m.hasPoolIn(c, scope):
 		return work
 	case work.HasTerm:
-		work.Awaited = false // the session's own calls can be answered without a successor
+		// The calls that this session has made can be answered without a successor, so they are no reason to cut the
+		// handover short.
+		work.Awaited = false
 		return work
 	}
 	return contract.Work{}
@@ -479,7 +487,9 @@ func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 // finish. They are handed over together, since their calls may depend on each other.
 type sessionWork struct {
 	contract.Work
-	callbacks bool // true if the session still accepts calls from other services
+	// callbacks is true if the session still accepts calls from other services during the handover, since its open calls may
+	// depend on them.
+	callbacks bool
 }
 
 // workOfSession returns the open calls of c's session in all services and procedures whose handover is waiting for calls to
@@ -532,7 +542,8 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	if r != nil {
 		opensAt = min(limit, longcalls.MaxFullPause) / 8
 	}
-	if r != nil && !r.pausesAll { // after MaxFullPause, c goes back to serving calls anyway
+	// The handover lifts its pause of all calls after longcalls.MaxFullPause anyway.
+	if r != nil && !r.pausesAll {
 		closesAt = min(closesAt, longcalls.MaxFullPause)
 	}
 	if c.next.Left || waited < callbacksAfter || waited >= closesAt {
@@ -541,8 +552,9 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	return m.workOfSession(c).Calling && (waited >= opensAt || !m.workOf(c).Calling)
 }
 
-// pausedNeedCallbacks reports whether the procedures that are paused while c waits for its long calls should accept calls
-// from other services. See needsCallbacks.
+// pausedProceduresNeedCallbacks applies while a handover holds back new calls of some procedures, so that the long-running
+// calls of the active instance c can finish. It reports whether calls from other services should still get through, because
+// the open calls may be waiting for them. See needsCallbacks.
 func (m *Machine) pausedNeedCallbacks(c *candidate) bool {
 	r := m.runOutOf(c)
 	if r == nil || len(r.paused) == 0 {

@@ -35,13 +35,13 @@ const (
 
 // serviceHistory records which procedures the currently and previously active instances of a service have served.
 type serviceHistory struct {
-	// holder is the session of the most recently active instance, and heldSince is when it took over. ended is true if its
-	// registration has ended.
+	// lastActive is the session of the most recently active instance, and heldSince is when it took over. lastActiveLeft is
+	// true if its registration has ended.
 	holder    wamp.ID
 	heldSince time.Time
 	ended     bool
-	// served holds the procedures of the service's most recently active instance. servedVersion is incremented with each
-	// change of served.
+	// activeProcedures holds the procedures of the service's most recently active instance. servedVersion is incremented
+	// with each change of that set.
 	served        map[Key]struct{}
 	servedVersion uint64
 	// unregistered lists the procedures that the active instance has just unregistered, oldest first. They still count as
@@ -62,8 +62,9 @@ type unregistration struct {
 	at        time.Time
 }
 
-// releaseTrial counts the failures of the application release that last took over because it had more procedures. Instance
-// names change, so the release's instances are recognized by one procedure that the replaced instance lacked.
+// releaseFailures counts the failures of a new release of the application, after one of its instances took over because it
+// had more procedures. Instance names change, so the release's instances are recognized by one procedure that the replaced
+// instance lacked.
 type releaseTrial struct {
 	procedure Key
 	failures  int
@@ -135,8 +136,8 @@ func (m *Machine) noteNewHolder(el *election, list *registry.CalleeList, holder 
 	own := m.rosters[el.key][holder.Session]
 	cause := holder.Standing().Cause
 	replaced := list.Find(func(e *registry.Entry) bool { return e.Session == h.holder && !e.Left() })
-	// The procedures of an instance that was replaced while healthy are not expected of its successor, or the two would
-	// alternate.
+	// If the previous instance was replaced while healthy, do not expect its procedures of the successor. Otherwise each of
+	// the two could lack a procedure of the other, and they would keep replacing each other.
 	if cause == standing.Registered && replaced != nil {
 		h.beginTrial(own)
 	} else {
@@ -187,9 +188,9 @@ func (m *Machine) regroupHistories() {
 	}
 }
 
-// newHistoryOf finds the service to which an edit has moved procedure from the service former. It returns that service's
-// history of served procedures, and whether it has an active instance. history is nil if no other service contains the
-// procedure.
+// historyOfNewService finds the service to which an edit has moved procedure; the parameter former is its old service. It
+// returns the new service's history of served procedures, and whether that service has an active instance. history is nil if
+// no other service contains the procedure.
 func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, held bool) {
 	key, s := m.declaredIn(procedure)
 	if s == nil || key == former {
@@ -198,8 +199,8 @@ func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, 
 	return &m.election(key).history, m.list(key).Holder() != nil
 }
 
-// addEarlier records that another service served procedure until at, so that this service's active instance is now expected
-// to serve it.
+// addPreviouslyServed records that procedure, which an edit has moved here, was served in its old service until the given
+// time. This service's active instance is now expected to serve it.
 func (h *serviceHistory) addEarlier(procedure Key, at time.Time) {
 	if h.earlier == nil {
 		h.earlier = map[Key]time.Time{}
@@ -208,8 +209,8 @@ func (h *serviceHistory) addEarlier(procedure Key, at time.Time) {
 	h.complete = false
 }
 
-// rememberServed adds the procedures of the most recently active instance to h.earlier, so that they are expected of its
-// successors.
+// rememberServed adds the procedures of the most recently active instance to h.previouslyServed, so that its successors are
+// expected to serve them too.
 func (h *serviceHistory) rememberServed(now time.Time) {
 	h.forgetEarlier(now)
 	if h.earlier == nil {

@@ -63,14 +63,14 @@ type leaseState struct {
 	// procedure in its requests. After a merge of services, a callee can have several jobs in one service, which share the
 	// lease.
 	lastGrants map[Key]Grant
-	// endsAt is the latest time at which the lease expires at the callee. Shortly before, watchExpiry checks whether the
-	// callee hangs, and resets endsAt. A renewal request extends endsAt even while it waits for the callee to regain a
-	// majority of the routers' votes.
+	// endsAt is the latest time at which the lease expires at the callee. Shortly before, watchExpiry pings the callee to
+	// see whether it hangs, and resets endsAt. A renewal request shows that the callee is alive, so it extends endsAt even
+	// if it cannot be granted yet for lack of a majority of the routers' votes.
 	endsAt time.Time
 	// duration is the lease duration of the last renewal.
 	duration time.Duration
-	// leasedAt is when this instance was last seen to still hold the lease after it had handed over. Its successor's time to
-	// become active counts from then.
+	// lastLeaseSeenAt is when this replaced instance was last seen to still hold the lease for its background job. The
+	// successor cannot become active before the lease ends, so its timeout counts from then.
 	leasedAt time.Time
 }
 
@@ -185,8 +185,8 @@ func (m *Machine) deriveHolder(key Key, session wamp.ID) {
 func (m *Machine) Release(procedure Key, session wamp.ID) {
 	elections := []Key{m.ElectionOf(procedure, session)}
 	switch {
-	// Do not search for other elections with the same procedures: for a service's key, that search would match the whole
-	// realm.
+	// The key names a whole service. Skip the search for elections with overlapping procedures, which would match the whole
+	// realm for such a key.
 	case procedure.IsService():
 		elections = []Key{procedure}
 	case !m.hasLease(elections[0], session):
@@ -206,8 +206,9 @@ func (m *Machine) Release(procedure Key, session wamp.ID) {
 	}
 }
 
-// hasRequestedJob reports whether the session has requested a lease for procedure. Once maxJobs names are stored, it returns
-// true for any procedure, because a repeated release must not end the other jobs. s may be nil.
+// hasRequestedJob reports whether the session has requested a lease for the background job named by procedure. Only maxJobs
+// names are stored. Beyond that it returns true for any procedure, because releasing an unknown name would end all of the
+// session's jobs under the lease. s may be nil.
 func (s *session) hasRequestedJob(procedure Key) bool {
 	if s == nil {
 		return false
@@ -283,7 +284,9 @@ func (m *Machine) isOverdue(c *candidate) bool {
 func (m *Machine) serveLease(c *candidate) {
 	c.requests = slices.DeleteFunc(c.requests, func(r *leaseRequest) bool {
 		if m.ElectionOf(r.Procedure, r.Session) != c.key && !m.table.Flaw.Is(flaw.RequestStays) {
-			m.answer(r, Grant{Duration: r.duration}) // the procedure has moved to another election, which the next request finds
+			// Answer "not held": the procedure has moved to another election. The callee's next lease request goes to that
+			// election.
+			m.answer(r, Grant{Duration: r.duration})
 			return true
 		}
 		grant, final := m.grant(c, r)

@@ -65,8 +65,8 @@ func (h ledgerHost) LeaseChanged(election Key) {
 // id returns the election and session of c, the key under which its votes and lease are kept.
 func (c *candidate) id() tenure.Seat { return tenure.Seat{Election: c.key, Session: c.entry.Session} }
 
-// noteTenure reports the change of a candidate from old to next to the ledger of votes, terms and leases. Either entry may
-// be nil. list is from before the change.
+// noteTenure reports a change of an election candidate's entry to the ledger of votes, terms and leases. old and next are
+// the entry before and after the change, and either may be nil. list is the callee list before the change.
 func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next *registry.Entry) {
 	isTenured := func(e *registry.Entry) bool { return e != nil && e.Standing().Phase != standing.Standby }
 	switch {

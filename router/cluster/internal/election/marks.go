@@ -28,8 +28,8 @@ func isMarkedIneligible(e *registry.Entry) bool { return e.Standing().Drained }
 
 func (m *Machine) ineligibilityOf(c *candidate) ineligibility {
 	return ineligibility{
-		// A drained active instance must finish its calls too, so it may still temporarily take over a procedure that these
-		// calls wait for.
+		// A drain does not keep an outgoing active instance from temporarily taking over a procedure during a merge of
+		// services (c.mainElection), since its open calls may be waiting for that procedure.
 		drained: !c.list.Open() && c.mainElection == nil && m.drains(c.key, c.instance, c.authID),
 		barred:  m.isBarred(c),
 		leaving: m.isLeavingStandby(c),

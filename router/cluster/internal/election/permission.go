@@ -134,9 +134,10 @@ func (m *Machine) MissingPermissions(service Key, role string) []Key {
 	})
 }
 
-// patternsOfOthers returns the patterns of s that belong to a role other than the session's. A pattern belongs to a role
-// that has a permission with exactly that pattern, may register the whole service, and has been used by an instance. A much
-// broader permission, such as an administrator's, does not show which role the service belongs to.
+// patternsOfOtherRoles returns the URI patterns of the service s that are evidently meant for another role than the
+// session's. That role must have a permission with exactly that pattern, be allowed to register the whole service, and have
+// been used by an instance. A much broader permission, such as an administrator's, does not show which role the service is
+// meant for.
 func (m *Machine) patternsOfOthers(s *service, session wamp.ID) []Key {
 	info, ok := m.table.Sessions.Get(session)
 	if !ok {
@@ -183,10 +184,11 @@ func (m *Machine) isOnlyProvider(s *service, role string) bool {
 	return role == s.holderRole && !slices.ContainsFunc(slices.Collect(maps.Keys(s.roles)), covers)
 }
 
-// findRegisteredBar returns a required procedure that keeps session from becoming active, or the zero value. That is a
-// procedure which a more privileged instance of the service has registered, and which session may not register. The previous
-// result, before, is kept while session still lacks the permission. An instance is more privileged only if its role may also
-// register all of session's procedures. So two roles that are each allowed a different part do not exclude each other.
+// findForbiddenRegistered returns a required procedure that keeps session from becoming active, or the zero value. That is a
+// procedure which a more privileged instance of the service has registered, and which session may not register. The
+// parameter before is the previous result, which is kept while session still lacks the permission. An instance is more
+// privileged only if its role may also register all of session's procedures. So two roles that are each allowed a different
+// part do not exclude each other.
 func (m *Machine) findRegisteredBar(key Key, session wamp.ID, before Key) Key {
 	s := m.declared[key]
 	if before != (Key{}) && s.scope.Contains(before) && !slices.Contains(s.scope.Patterns, before) && m.forbids(session)(before) {

@@ -48,8 +48,8 @@ func (p Phase) String() string { return phases[p].name }
 // holds reports whether a candidate in this phase is the active instance, including during its handover.
 func (p Phase) holds() bool { return phases[p].published.Holds() }
 
-// enter moves c to the election phase to, and resets the state that belongs to the old phase. No other function changes the
-// phase.
+// enter moves the candidate c to a new election phase, and resets the state that belongs to the old phase. No other function
+// changes the phase.
 func (m *Machine) enter(c *candidate, to Phase) {
 	if !slices.Contains(phases[c.phase].next, to) && m.violation == nil {
 		m.violation = fmt.Errorf("%s: session %d went from %v to %v", c.key.URI, c.entry.Session, c.phase, to)

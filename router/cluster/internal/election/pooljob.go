@@ -37,7 +37,9 @@ func (m *Machine) hasAbandonedJob(c *candidate) bool {
 		job.idleSince = m.now
 	}
 	pause := jobPause
-	if job.term != c.next.Term { // a callee that polls has yet to learn that the lease is free
+	// The callee has not had the lease in this term yet. If it polls for the lease, it needs time to learn that the lease is
+	// free.
+	if job.term != c.next.Term {
 		pause = max(pause, leaseDuration(c.settings))
 	}
 	if m.now.Sub(job.idleSince) < pause {

@@ -34,8 +34,9 @@ type instanceInfo struct {
 	// closedAt is when the session ended after its router had told it to reconnect elsewhere. The time to reconnect,
 	// failover.returnWithin, counts from then.
 	closedAt time.Time
-	// returnVersion is the first version of this router's replicated list of registrations in which the reconnected instance
-	// has its old position in the order of succession.
+	// reconnectListVersion is the version of this router's replicated registration list that gave a reconnected instance its
+	// old position in the take-over order. Once the other routers have acknowledged that version, they all know of the
+	// reconnection.
 	returnVersion uint64
 }
 
@@ -185,7 +186,8 @@ func (m *Machine) awaitsReturn(c *candidate) bool {
 	if !c.next.Away {
 		return false
 	}
-	// A procedure's ended registration stays as long as its session remains in the service's election; see wakeAwayRecords.
+	// Keep an ended registration of a service's procedure for as long as the service waits for the instance to reconnect;
+	// see wakeAwayRecords.
 	if c.next.Service != "" {
 		return m.list(serviceKey(c.key, c.next.Service)).FindSession(m.self, c.entry.Session) != nil
 	}

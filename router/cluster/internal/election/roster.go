@@ -23,8 +23,8 @@ type roster struct {
 	// session has ended.
 	role string
 	// These fields count the session's procedures. required counts the non-optional procedures that belong to the service in
-	// this router's configuration. registered counts the registrations that have not ended, and misplaced those among them
-	// that do not belong to the service in that configuration.
+	// this router's configuration. registered counts the registrations that have not ended. outsideService counts those
+	// among them that this configuration does not assign to the service, as after an edit.
 	required, registered, misplaced int
 	// listed counts the session's non-optional procedures that the WampService names by their exact URI. patterns holds the
 	// session's prefix and wildcard registrations.
@@ -231,7 +231,8 @@ func (m *Machine) missing(c *candidate, standby *registry.Entry) []Key {
 	return lackedBy(m.rosters[c.key][c.entry.Session], m.rosters[c.key][standby.Session])
 }
 
-// lackedBy returns the required procedures in own that other lacks. Either may be nil.
+// lackedBy returns the required procedures that the first instance has registered and the second lacks. Either argument may
+// be nil.
 func lackedBy(own, other *roster) []Key {
 	if own == nil {
 		return nil

@@ -13,14 +13,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A planned handover begins with a run-out, the wait until the active instance has no long call open. Meanwhile the instance
-// keeps its job, and serves all procedures except those that package longcalls pauses. If a call turns out to be long only
-// after all new calls were paused, the handover returns to the run-out. All elections of a session share one run-out, since
-// their calls may depend on each other. Calls whose duringHandover is Overlap or End are not waited for at all; the dealer
-// does not report them.
+// A planned handover begins by waiting until the active instance has no long-running call open. Meanwhile the instance keeps
+// its background job, and serves all procedures except those that package longcalls pauses. If a call turns out to be long
+// only after all new calls were paused, the handover goes back to this wait. All elections of a session share one wait,
+// since their calls may depend on each other. Calls whose duringHandover is Overlap or End are not waited for at all; the
+// dealer does not report them.
 //
-// A call outlasts a handover if it is open for finishWithin after the handover became due. A failback keeps waiting for such
-// a call, a switchover without force fails, and any other handover proceeds. Streams have rules of their own: see
+// The wait for a call times out if the call is open for failover.finishWithin after the handover became due. A failback then
+// keeps waiting, a switchover without force fails, and any other handover proceeds. Streams have rules of their own: see
 // streams.go.
 
 const (
@@ -33,7 +33,8 @@ const (
 	maxLateCall = 5 * time.Minute
 )
 
-// electionRunOut holds one election's settings and state for the run-out, the wait for long calls before a handover.
+// electionLongCallWait holds the timeouts and state with which the handover of one service or procedure waits for the active
+// instance's long-running calls.
 type electionRunOut struct {
 	// since is when the handover became due. It is non-zero exactly while this election takes part in its session's wait for
 	// long-running calls.
@@ -76,9 +77,9 @@ type runOut struct {
 	realm        string
 	finishWithin time.Duration
 
-	// noLongCalls is true if there was no long call to wait for at the last tick. begun is true once the handover has been
-	// allowed to stop the session's job. It is reset when the session goes back to serving, because a call has turned out to
-	// be long, or an instance whose procedures are merged into the same service still has long calls.
+	// noLongCalls is true if there was no long call to wait for at the last tick. jobStopAllowed is true once the handover
+	// may ask the session's background job to stop. It is reset when the session goes back to serving, because a call has
+	// turned out to be long, or an instance whose procedures are merged into the same service still has long calls.
 	noLongCalls, begun bool
 	// paused holds the procedures whose new calls all routers hold back, so that their open calls can finish. pausedSince is
 	// when the set last grew.
@@ -88,10 +89,12 @@ type runOut struct {
 	// back into the instance, which older routers deliver only during such a full pause. It is cleared when no procedure is
 	// paused, or the session goes back to serving.
 	pausesAll bool
-	// hurried is true once an urgent handover has also paused the slow procedures that have no open call.
+	// pausedSlowProcedures is true once a forced switchover, or the handover of a stopping session, has also held back new
+	// calls of the procedures that are known to be slow but have no open call.
 	hurried bool
-	// heldUp is true if a call has delayed a failback beyond its time limit. The dealer then stops pausing a procedure
-	// briefly after each long call, which would slow down other calls to no purpose.
+	// failbackOverdue is true if an open call has delayed a failback beyond its time limit. Normally the dealer holds back
+	// new calls briefly after each long call, so that the handover finds the callee idle. It stops doing so then, since that
+	// would only slow down other calls.
 	heldUp bool
 	// urgent is true if, at the last tick, the session had a handover that cannot be put off: any handover but a failback,
 	// or any at all if the session is about to stop.
@@ -100,14 +103,15 @@ type runOut struct {
 	reportAt time.Time
 }
 
-// canRunOut reports whether the active instance c can keep serving while the handover next waits for its long calls.
+// canWaitForLongCalls reports whether the active instance c is fit to keep serving while the given handover waits for its
+// long-running calls.
 func canRunOut(c *candidate, next handoverPlan) bool {
 	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.ejection.pending || c.reregistered
 	return !unfit && !c.pool && !c.outlastsElection() && next.cause != standing.Recovered
 }
 
-// joinRunOut makes the handover next wait for the long-running calls of the active instance c, and sets the timeouts for
-// that wait. All handovers of one session share the wait; the first starts it.
+// startLongCallWait makes the given handover wait for the long-running calls of the active instance c, and sets the timeouts
+// for that wait. All handovers of one session share the wait; the first starts it.
 func (m *Machine) joinRunOut(c *candidate, next handoverPlan) {
 	session := c.entry.Session
 	r := m.runOuts[session]
@@ -199,7 +203,8 @@ func (m *Machine) wakePaused(realm string, session wamp.ID, procedures longcalls
 	}
 }
 
-// mayStopJob reports whether the handover next has finished waiting for long calls, so that it may ask c's job to stop.
+// mayStopJob reports whether the handover from the active instance c has finished waiting for long-running calls, so that it
+// may ask c's background job to stop.
 func (m *Machine) mayStopJob(c *candidate, next handoverPlan) bool {
 	r := m.runOutOf(c)
 	switch {
@@ -294,8 +299,8 @@ func (m *Machine) situationOf(r *runOut, session wamp.ID) (s longcalls.Situation
 	return s, leased
 }
 
-// planPauses updates and publishes the procedures of session that get no new calls while a handover waits. It reports
-// whether a procedure with long calls keeps being served.
+// planPauses decides which procedures of session get no new calls while a handover waits for its long-running calls, and
+// publishes the decision. It reports whether any procedure still gets new calls although it has long-running calls open.
 func (m *Machine) planPauses(r *runOut, session wamp.ID, before longcalls.Pauses, open map[longcalls.Procedure]*longcalls.OpenCalls, s longcalls.Situation) bool {
 	callee, ok := r.handle.(contract.SlowCallee)
 	if ok && s.Hurried && !r.hurried {
@@ -337,9 +342,9 @@ func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []longcalls.Call)
 	return awaited
 }
 
-// pausingHolder returns the state of session in the election that made it the active callee of p, if that election's
-// handover is waiting for long-running calls in r. It returns nil otherwise, and for a load-balanced procedure, which a
-// handover does not pause.
+// outgoingCalleeOf returns the election state of session as the active callee of the procedure p, if p is being handed over
+// and that handover takes part in the wait r. It returns nil otherwise, and for a load-balanced procedure, which a handover
+// does not pause.
 func (m *Machine) pausingHolder(r *runOut, p longcalls.Procedure, session wamp.ID) *candidate {
 	procedure := Key{Realm: r.realm, Match: p.Match, URI: p.URI}
 	key := m.electionHeldBy(session, procedure)
@@ -362,8 +367,8 @@ func (m *Machine) reportDelays(r *runOut, open map[longcalls.Procedure]*longcall
 	}
 }
 
-// allWorkOf returns a session's unfinished calls of all procedures. It omits calls that ended for their callers before the
-// time ended.
+// allOpenCallsOf returns a session's unfinished calls of all procedures. The parameter ended is a cutoff: calls that ended
+// for their callers before that time, as by a timeout, are omitted.
 func allWorkOf(handle registry.CalleeHandle, ended time.Time) contract.Work {
 	callee, ok := handle.(contract.ServiceCallee)
 	if !ok {

@@ -21,8 +21,8 @@ func (m *Machine) appointStandIns(c *candidate) {
 	if c.pool || !m.isOutdated(c) {
 		return
 	}
-	// Include c's own service: it gets no new active instance until c's term ends, even if an edit has given its name to
-	// other procedures.
+	// Include the service that c was elected for. It cannot elect a new instance until c's term ends, even if an edit has
+	// replaced its procedures with others.
 	services := slices.DeleteFunc(append(m.declaredServicesOf(c), c.key), func(service Key) bool {
 		return m.declared[service] == nil || m.declaredScope(service) == c.next.Scope
 	})
@@ -55,8 +55,9 @@ func (m *Machine) mayAwaitCall(c *candidate) bool {
 	return m.awaitsJob(c) || (c.phase == Finishing && m.workOfSession(c).Calling)
 }
 
-// proceduresAwaiting returns the procedures of c's session that may be without an active callee until c's term ends: its
-// procedures in services, and its procedures that can join a service only after that term.
+// proceduresBlockedByTerm applies after an edit has changed the service of the active instance c. It returns the procedures
+// of c's session that may have no active callee until c's term ends: those in the given services, and those that cannot move
+// to their new service before then.
 func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 	var found []Key
 	for _, service := range services {
@@ -77,9 +78,9 @@ func (m *Machine) isVacant(procedure Key) bool {
 	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.ScopeState) bool { return t.Has(holds) })
 }
 
-// replacedHolder applies while services are merged and c's session temporarily takes over c's procedure. It returns the
-// session's state in the election that it is handing over for the merge. It returns nil if the session is no longer active
-// there, or the edit was undone.
+// candidateInMainElection applies while an edit merges services, and an outgoing active instance temporarily takes over a
+// single procedure. Given its state c for that procedure, it returns its state for the service or procedure in which it was
+// already active. It returns nil if the instance is no longer active there, or the edit was undone.
 func (m *Machine) replacedHolder(c *candidate) *candidate {
 	holder := m.find(*c.mainElection, c.entry.Session)
 	if holder == nil || !holder.phase.holds() || !m.isOutdated(holder) {

@@ -51,9 +51,9 @@ type switchover struct {
 	deadline time.Time
 	force    bool
 	outcome  Switched
-	// proceeds is true if the successor can take over and the long calls have ended. pauses is true if all jobs have stopped
-	// too. Both are reset if the switchover must wait for long calls again. handedOver is true once any election has been
-	// handed over.
+	// mayStopJobs is true if the successor can take over and the long-running calls have ended. mayPauseCalls is true if all
+	// background jobs have stopped too. Both are reset if the switchover must wait for long calls again. handedOver is true
+	// once any of its services or procedures has been handed over.
 	proceeds, pauses, handedOver bool
 	// refusal is the reason why the successor cannot take over, or "".
 	refusal  string
@@ -308,7 +308,9 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
 	case overdue && leased && o.proceeds:
 		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
-	case overdue && !o.proceeds && !m.now.Before(o.deadline): // only the ping can be late: waiting for calls postpones the deadline
+	// The successor has not answered its ping. Nothing else can time out at this stage, since waiting for calls postpones
+	// the deadline.
+	case overdue && !o.proceeds && !m.now.Before(o.deadline):
 		return failedSwitch(wamp.ErrTimeout, "the standby %q has not answered a ping in time, so %q stays active", o.outcome.To, o.outcome.From), true
 	case overdue:
 		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true

@@ -6,8 +6,8 @@
 //
 // Each router publishes a record for each of its sessions in an election: the session's phase, term and procedures. Every
 // router's [Ledger] observes these records. A link, the connection between two routers, delivers messages in order, or
-// breaks. A seat is one session in one election. A router's size is the number of routers that it expects the cluster to
-// have.
+// breaks. A candidate is one session in one election. A router's size is the number of routers that it expects the cluster
+// to have.
 //
 //   - A tenure is a record in any phase but Standby. It has a number, its term, and a set of procedures, its scope. It begins
 //     as a claim. In the phases Active and Finishing, its session is the holder. The proof omits holders without a term,

@@ -31,7 +31,8 @@ type lease struct {
 	// in the ledger, so that a delayed renewal cannot revive it.
 	scopeState *ScopeState
 	session    wamp.ID
-	// term and serial order the changes of a lease. Only the router of the session elected in that term makes such changes.
+	// term is the election term in which the lease was granted, and serial numbers its renewals and its release. Together
+	// they show which of two updates is newer. Only the router of the session elected in that term makes such updates.
 	term, serial uint64
 	until        time.Time
 	// jobs maps each background job that still uses the lease to the lease's expiry for that job. It is set only at the
@@ -180,9 +181,9 @@ func (l *Ledger) OnLeaseNews(from *registry.Member, news *LeaseNews) {
 	}
 }
 
-// scopeStateOfNews returns the set of procedures that the unreleased lease in news covers. If news omits the set, it is
-// taken from the previous lease old, from the elected session holder, or from the local declarations. old and holder may be
-// nil.
+// scopeStateOfUpdate returns the set of procedures covered by a lease that another router has granted or renewed. If the
+// message omits the set, it is taken from the previous lease (old), from the elected session (holder), or from this router's
+// configuration. old and holder may be nil.
 func (l *Ledger) scopeStateOfNews(news *LeaseNews, old *lease, holder *tenure) *ScopeState {
 	switch {
 	case !news.Election.IsService():

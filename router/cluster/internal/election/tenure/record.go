@@ -18,13 +18,13 @@ type Record struct {
 	Member  *registry.Member
 	Session wamp.ID
 	// Stamp is the sequence number of the session's registration, by which a VoteRequest identifies it. Position is the
-	// session's position in the order in which standbys take over; it is only stored for callers of [ScopeState.Has].
+	// session's position in the order in which standbys take over; it is only stored for callers of [ScopeState.AnyRecord].
 	Stamp, Position uint64
 	// Of the embedded election state, this package uses only the fields Phase, Term and Scope.
 	standing.Tenure
-	// FollowsTerm applies to a callee that became active without a vote, and so has no term. It is true if the procedure
-	// already had a different, elected callee when this router learned of that. This router then refuses to vote for the
-	// unelected callee.
+	// HadElectedRival applies to a callee that became active by its invocation policy, without a vote. It is true if another
+	// callee had already been elected for the procedure when this router learned of the unelected one. This router then
+	// refuses to vote for the unelected callee.
 	FollowsTerm bool
 }
 
@@ -117,8 +117,9 @@ func (l *Ledger) scopeOf(seat Seat, t *tenure) cbor.ByteString {
 	return l.host.RegisteredScope(seat)
 }
 
-// NoteRegistered must be called when a session at the router at may have registered or unregistered procedures of a service.
-// If that router does not say which procedures the session is elected for, they are inferred again from the registrations.
+// NoteRegistered must be called when a session at the given router may have registered or unregistered procedures of a
+// service. Older routers do not say which procedures a session is elected for, so these are then inferred again from the
+// registrations.
 func (l *Ledger) NoteRegistered(seat Seat, at *registry.Member) {
 	key := tenureKey{seat, at.ID}
 	t := l.scopes.tenures[key]
@@ -144,15 +145,15 @@ func (l *Ledger) updateScopes() {
 	}
 }
 
-// find returns the election state that the router at has published for a session, or nil if the session is a standby or
-// unknown.
+// find returns the election state that the given router has published for one of its sessions, or nil if the session is a
+// standby or unknown.
 func (l *Ledger) find(seat Seat, at *registry.Member) *tenure {
 	l.updateScopes()
 	return l.scopes.tenures[tenureKey{seat, at.ID}]
 }
 
-// TenureOf returns the election state of a session at the router at, and the set of procedures for which the session is, or
-// wants to become, the active callee. The set is nil if the session is a standby or unknown.
+// TenureOf returns the election state of a session at the given router, and the set of procedures for which the session is,
+// or wants to become, the active callee. The set is nil if the session is a standby or unknown.
 func (l *Ledger) TenureOf(seat Seat, at *registry.Member) (Record, *ScopeState) {
 	t := l.find(seat, at)
 	if t == nil {

@@ -53,7 +53,7 @@ func asEntry(key Key) *v1alpha1.ServiceProcedure {
 	return &v1alpha1.ServiceProcedure{URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
 }
 
-// Selects reports whether a pattern of a service selects a procedure.
+// Selects reports whether the procedure key matches pattern, a prefix or wildcard entry of a WampService.
 func Selects(pattern, key Key) bool {
 	if pattern.Realm != key.Realm || !strings.HasPrefix(key.URI, head(pattern)) {
 		return false

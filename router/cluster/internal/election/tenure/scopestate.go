@@ -25,7 +25,8 @@ type ScopeState struct {
 	overlaps []*ScopeState
 	tenures  []*tenure
 	lease    *lease
-	// waiting holds the sessions to wake when the election state of these procedures changes or their lease ends; see Await.
+	// waiting holds the sessions to wake when the election state of these procedures changes or their lease ends; see
+	// WakeOnChange.
 	waiting map[Seat]struct{}
 }
 
@@ -73,13 +74,13 @@ type scopeIndex struct {
 	headLengths map[int]int
 }
 
-// part is an index entry for one procedure or pattern in a set of procedures. Parts are sorted by realm and by head, the
-// literal prefix of their URIs.
+// indexEntry represents one procedure or pattern of a set of procedures in the B-tree that finds overlapping sets. Entries
+// are sorted by realm and by uriPrefix, the literal prefix of their URIs.
 type part struct {
 	key        Key
 	head       string
 	pattern    bool
-	scopeState *ScopeState // nil if the part is only a search key
+	scopeState *ScopeState // nil if the entry is only a search key
 }
 
 func newScopeIndex() scopeIndex {
@@ -217,9 +218,10 @@ func without[T comparable](list []T, value T) []T {
 	return slices.DeleteFunc(list, func(other T) bool { return other == value })
 }
 
-// Overlapping returns the sets of procedures whose callees or leases can conflict with a candidate for the set encoded: all
-// sets of the same election, and the sets of other elections that share a procedure with it. encoded is empty in the
-// election of a single procedure. The result must not be modified, and is valid until l next changes.
+// Overlapping returns the sets of procedures whose callees or leases can conflict with a candidate: all sets of the
+// candidate's election, and the sets of other elections that share a procedure with it. The parameter encoded holds the
+// candidate's procedures, and is empty in the election of a single procedure. The result must not be modified, and is valid
+// until l next changes.
 func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*ScopeState {
 	l.updateScopes()
 	all := &l.scopes

@@ -35,9 +35,9 @@ func (l *Ledger) Suspended(seat Seat) bool {
 	return b != nil && l.isSuspended(b) && l.table.VotesStandAmong(&b.electorate, b.binding)
 }
 
-// deferVote reports whether the vote of the router from must not count yet, because the elected session had lost its
-// majority when the vote arrived. If so, it adds the vote to b.deferred. The reason is that a newly connected router may
-// have helped to elect another session meanwhile. The router is asked repeatedly, so its vote is evaluated again.
+// deferVote reports whether the given router's vote must not count yet, because the elected session had lost its majority
+// when the vote arrived. If so, it adds the vote to b.deferred. The reason is that a newly connected router may have helped
+// to elect another session meanwhile. The router is asked repeatedly, so its vote is evaluated again.
 func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 	vote := deferredVote{Vote: linkTo(from), at: l.now}
 	for _, earlier := range b.deferred {

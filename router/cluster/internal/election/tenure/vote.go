@@ -18,7 +18,8 @@ func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 		// Leases forgotten in a restart do not matter if t is already active: no other session can have got a lease while t
 		// kept its majority.
 		knowsLeases := t.Phase.Holds() || !l.mayHaveForgottenLease(r.Election)
-		// The partition policy of this router does not matter, since an edit may have reached only the router that asks.
+		// Decide whether the vote counts toward a majority regardless of this router's own partitionPolicy, since an edit of
+		// that setting may have reached only the requesting router.
 		answer.Binding = l.host.Exclusive(r.Election) && !l.hasRival(t, true) && !l.mayHaveVoted() && knowsLeases
 		for _, overlap := range l.overlapsOf(t.scopeState) {
 			l.forwardLease(from, overlap)
@@ -28,7 +29,7 @@ func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 	l.host.Send(from, answer)
 }
 
-// findRequested returns the election state of the session, at the router at, for which r requests a vote, or nil.
+// findRequested returns the election state of the session for which the given router requests a vote in r, or nil.
 func (l *Ledger) findRequested(at *registry.Member, r *VoteRequest) *tenure {
 	l.updateScopes()
 	for _, state := range l.scopes.byElection[r.Election] {
@@ -53,9 +54,9 @@ func (l *Ledger) vote(t *tenure, strict bool) bool {
 // hasRival reports whether another session competes with subject: it is the active callee of some of the same procedures, or
 // is collecting votes for them and already has this router's vote.
 //
-// A callee that is active without a term only finishes the calls from before its election began, so it is no rival of
-// another active callee. It has a rival only if another session was elected first, as on the other side of a network
-// partition.
+// A callee that became active by its invocation policy, without a vote, is only finishing the calls from before its
+// procedure got an election. So it does not compete with another active callee. It has a rival only if another session was
+// elected first, as on the other side of a network partition.
 func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	if subject.Term == 0 {
 		return subject.FollowsTerm

@@ -36,9 +36,9 @@ const (
 	// JoinWait is how long a replica tries frequently to join others. If the number of replicas is
 	// not known, it serves after this time without those that it cannot reach.
 	JoinWait = 10 * time.Second
-	// StaticWait is how long a starting replica waits for the others if several host names are configured and the linked
-	// replicas, including this one, are no more than half as many. It exceeds JoinWait, since DNS may return old addresses,
-	// or none, for longer than that.
+	// StaticWait is how long a starting replica waits for the others if they are configured by several host names, and it
+	// has found no majority: the connected replicas, including itself, number at most half of those names. It exceeds
+	// JoinWait, since DNS may return old addresses, or none, for longer than that.
 	StaticWait = time.Minute
 )
 

@@ -24,8 +24,8 @@ var errBeat = errors.New("heartbeat has a wrong length or a time in the future")
 // only returns them.
 type beat struct {
 	sent uint64
-	// echo is the value of sent in the latest heartbeat from the other side, or 0 if none has
-	// arrived.
+	// echo returns the other side's timestamp from its latest heartbeat, which acknowledges that heartbeat. It is 0 if none
+	// has arrived.
 	echo uint64
 	// slow announces that the next heartbeats may be late, because the sender is short of CPU.
 	slow bool
@@ -67,8 +67,9 @@ func (l *Link) sendBeat(via *backlog.Via, slow bool) error {
 	})
 }
 
-// onBeat handles a received heartbeat, on the goroutine that reads the control connection. If the heartbeat echoes a newer
-// heartbeat of this side than before, onBeat calls confirmed with its send time.
+// onBeat handles a received heartbeat, on the goroutine that reads the control connection. Each heartbeat acknowledges one
+// of this side's heartbeats. If that acknowledgement is new, the callback gets the time at which the acknowledged heartbeat
+// was sent.
 func (l *Link) onBeat(b []byte, confirmed func(sent time.Time)) error {
 	x, err := parseBeat(b)
 	if err != nil {

@@ -30,7 +30,7 @@ var errHandshakeTimeout = errors.New("connected, but the handshake got no answer
 
 // Hello is the first frame on each connection of a link. The side that dialed sends it.
 type Hello struct {
-	// Least and Most are the protocol versions that the sender supports. Versions up to 2 sent no
+	// Least and Most are the lowest and the highest protocol version that the sender supports. Routers up to version 2 omit
 	// Most.
 	Least   int       `cbor:"1,keyasint"`
 	Cluster string    `cbor:"2,keyasint"`
@@ -122,7 +122,8 @@ func clientHandshake(ctx context.Context, conn net.Conn, config *tls.Config, h p
 	began := time.Now()
 	if err := s.exchangeHello(h); err != nil {
 		_ = conn.Close()
-		// The other side's deadline can end first, which looks like a reset here.
+		// If the other side's handshake timeout expires first, this side sees a connection reset. Treat that as a timeout
+		// too.
 		if time.Since(began) > HandshakeWait-DialWait {
 			return nil, fmt.Errorf("%w: %w", errHandshakeTimeout, err)
 		}

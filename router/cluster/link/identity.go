@@ -52,7 +52,8 @@ func (k *Keyring) TLS() *tls.Config {
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
-		// Small first records would divide the padding of a handshake into small packets.
+		// Handshakes are padded to test whether the network carries large packets. Small initial TLS records would split
+		// that padding into small packets.
 		DynamicRecordSizingDisabled: true,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 			return k.certificate(), nil

@@ -175,8 +175,7 @@ func (l *Link) Run(user Handler) error {
 			if !beat && !moved {
 				batch = append(batch, b)
 			}
-			// A heartbeat confirms what arrived before it. So the earlier messages must be handled
-			// first.
+			// Answering a heartbeat acknowledges all messages that arrived before it, so handle those messages first.
 			if len(batch) > 0 && (beat || len(batch) == maxBatch || !l.control.in.buffered()) {
 				l.handling.Store(true)
 				if err := user.Messages(batch); err != nil {
@@ -214,9 +213,9 @@ func (l *Link) Run(user Handler) error {
 				}
 				continue
 			}
-			// Received frames are deliberately not counted in via, so that this goroutine itself writes the messages that
-			// they cause. These go to many client connections, and waking a writer goroutine for each costs more than the
-			// writes.
+			// Received frames are deliberately not counted toward the reader's limit for direct writes, so that this
+			// goroutine itself writes the messages that they cause. These go to many client connections, and waking a writer
+			// goroutine for each costs more than the writes.
 			if err := user.Frame(b, via); err != nil {
 				return err
 			}

@@ -48,8 +48,8 @@ type Mesh struct {
 	active    map[*Link]struct{}
 }
 
-// NewMesh returns a mesh that accepts links on ln. serve must serve a link until it breaks. through returns the members that
-// could relay a link to a given member. If it is nil, no relays are used.
+// NewMesh returns a mesh that accepts links on ln. The callback serve must serve a link until it breaks. The callback
+// through returns the members that could relay a link to a given member. If it is nil, no relays are used.
 func NewMesh(self Hello, ln net.Listener, config *tls.Config, f Dialer, logger *slog.Logger, serve func(*Link), through func(member.ID) []Neighbor) *Mesh {
 	ctx, stop := context.WithCancel(context.Background())
 	l := &Mesh{
@@ -267,7 +267,8 @@ func (s *stream) accept(welcome welcome) error {
 	return s.conn.SetDeadline(time.Time{})
 }
 
-// awaitCalls keeps a control connection until the one for calls arrives, for at most HandshakeWait.
+// awaitCallsConn stores a new link's control connection until the link's second connection, which carries calls, arrives. It
+// keeps the connection for at most HandshakeWait.
 func (l *Mesh) awaitCalls(s *stream, h *Hello, welcome welcome) error {
 	key := *h
 	l.mu.Lock()

@@ -45,9 +45,9 @@ func (s *starvation) observe(previous, now time.Time) bool {
 	return now.Before(s.until)
 }
 
-// silenceWatch measures the other router's silence across pauses of this process, each of which resets the normal silence
-// timer. Without it, a router that pauses often would keep its link to a lost router, and keep voting for that router's
-// callees to stay active.
+// silenceDetector measures for how long the other router has sent no heartbeat, even across pauses of this process. The
+// normal link timeout restarts after each pause. With that timeout alone, a router that pauses often would keep its link to
+// a lost router, and keep voting for that router's callees to stay active.
 type silenceWatch struct {
 	// beat is the timestamp of the last heartbeat received, and checks is the number of monitor ticks since it arrived.
 	beat   uint64
@@ -55,8 +55,8 @@ type silenceWatch struct {
 }
 
 // exceeded counts one monitor tick, and reports whether the other side has been silent for longer than timeout plus
-// slowGracePeriod. This process must have run for a part of that time, since a pause of its whole machine also stops its
-// kernel.
+// slowGracePeriod. This process must also have run for a part of that time: while its whole machine is paused, not even the
+// kernel receives heartbeats.
 func (a *silenceWatch) exceeded(l *Link, timeout time.Duration) bool {
 	beat := l.peerSent.Load()
 	if beat != a.beat || l.handling.Load() {

@@ -17,7 +17,7 @@ var errMove = errors.New("the other router moved the link to a connection that d
 // preserved. Each side writes an empty frame as the last one on the old connection, and the
 // following frames on the new one. The reader of the empty frame continues on the new connection.
 //
-// All fields except arrived are guarded by the stream's mu. A stream can move only once.
+// All fields except nextForReader are guarded by the stream's mu. A stream can switch its connection only once.
 type move struct {
 	begun bool
 	next  *stream        // the new connection, until the writer uses it

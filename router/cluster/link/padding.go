@@ -20,7 +20,8 @@ import (
 // handles that like any network split.
 
 const (
-	// fullPadding is the size of a handshake's padding. It exceeds a jumbo frame, and fits into TCP's initial window.
+	// fullPadding is the number of filler bytes with which a handshake tests whether the network path carries large packets.
+	// It exceeds a jumbo frame, and fits into TCP's initial window.
 	fullPadding = 10 << 10
 	// shortPadding is the padding for routers before 0.9.0, which accept handshakes of at most 4 KiB.
 	shortPadding = 3 << 10

@@ -24,7 +24,7 @@ type relays struct {
 // relayed is a relayed connection: the names of both members, and the connections to them.
 type relayed struct {
 	from, to member.ID
-	sides    [2]net.Conn // the second one is nil until it is dialed
+	sides    [2]net.Conn // the connections to both routers; the second is nil until it is dialed
 }
 
 func newRelays() relays { return relays{open: map[*relayed]struct{}{}} }

@@ -15,8 +15,8 @@ type slowNotice struct {
 	confirmed atomic.Uint64
 }
 
-// noteAnnouncement records whether the next heartbeat announces a lack of CPU. The other side honors the announcement only
-// if it sees the TCP acknowledgements of this replica's kernel; see [Link.silence].
+// noteAnnouncement records whether the next heartbeat announces a lack of CPU, which asks the other side for a longer link
+// timeout. That side grants it only if it sees the TCP acknowledgements of this replica's kernel; see [Link.silence].
 func (l *Link) noteAnnouncement(slow bool) {
 	heeded := false
 	if slow && l.Direct() {
@@ -29,8 +29,9 @@ func (l *Link) noteAnnouncement(slow bool) {
 	l.slowNotice.announced.CompareAndSwap(0, l.clock())
 }
 
-// PatientUntil returns until when the other side keeps the link even if this process does not run, provided that the network
-// works. It returns the zero time unless that side has confirmed a heartbeat which announced that this replica is slow.
+// PatientUntil returns until when the other router keeps the link open even if this process sends no heartbeat, provided
+// that the network works. That grace period applies once the other router has acknowledged that this one is short of CPU.
+// Otherwise the result is the zero time.
 func (l *Link) PatientUntil() time.Time {
 	select {
 	case <-l.Done:

@@ -40,11 +40,11 @@ type search struct {
 	peers          founding.Peers
 	findings       founding.Findings
 	incompatibleAt time.Time // when Peers.Join last led to an incompatible replica
-	// serving is true if this replica serves. Otherwise waiting is the reason why it does not.
+	// serving is true if this replica serves clients. Otherwise notServingReason says why it does not.
 	serving bool
 	waiting string
 	lookup  Lookup
-	changed chan struct{} // signals that peers or serving changed
+	changed chan struct{} // signaled when the field peers or serving changes
 }
 
 // Lookup is the result of the last DNS lookup of the other replicas' host names.
@@ -91,7 +91,7 @@ func (s *search) wake() {
 	}
 }
 
-// Findings returns the current state of the search.
+// Findings returns the current results of the search for the other replicas.
 func (s *search) Findings() founding.Findings {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,9 +9,9 @@
 //   - A session that joins first has its record confirmed by all routers. The answers to a barrier then mean that its
 //     on_join was published everywhere. Only then are its calls and events handled.
 //   - A session that leaves sends a barrier before its record is removed. Connections keep their order, so the answers
-//     mean that its calls and events have arrived. A call can be on its way through an owner: see [Relayed].
+//     mean that its calls and events have arrived. A call can be on its way through an owner: see [AfterForwardedCalls].
 //
-// A router that does not answer within [Wait] is skipped. Guarantee P7 in docs/guarantees.md has this exception for paused
+// A router that does not answer within [Timeout] is skipped. Guarantee P7 in docs/guarantees.md has this exception for paused
 // routers.
 //
 // On the wire, a barrier is a wire.Fence with flags in its number. Routers of older releases answer it as a fence.
@@ -33,8 +33,8 @@ import (
 // events.
 const Wait = time.Second
 
-// Conditions are flags that make the receiver of a barrier wait for more than its pending meta events before it answers.
-// Their values are part of the protocol.
+// Conditions are flags in a barrier, a frame that the receiving router answers once it has handled all earlier frames and
+// published its pending meta events. They specify what else the answer waits for. Their values are part of the protocol.
 type Conditions uint64
 
 const (
@@ -44,10 +44,12 @@ const (
 	// subscription's events are held until SUBSCRIBED, so later events of other subscriptions could overtake them.
 	Subscribed Conditions = 1 << 60
 
-	// isBarrier is the bit in wire.Fence.Number that distinguishes a barrier from a fence of package control.
+	// barrierFlag is the bit in wire.Fence.Number that marks the frame as a barrier of this package. Package control sends
+	// the same type of frame without that bit.
 	isBarrier = 1 << 62
 
-	// realmBits hold a hash of the realm whose meta events the answer waits for. With 0 it waits for those of all realms.
+	// realmBits is the mask of the bits that hold a hash of a realm's name. The receiver of a barrier answers once it has
+	// published that realm's pending meta events, or those of all realms if the bits are 0.
 	realmBits  Conditions = 0xffff << realmShift
 	realmShift            = 44
 )
@@ -69,7 +71,8 @@ type Config struct {
 	// AfterMetaEvents calls f when the meta events of all changes that this router has acknowledged are published
 	// in the selected realms.
 	AfterMetaEvents func(realms func(string) bool, f func())
-	// AfterSubscribed calls f when the subscriptions that this router is announcing now are confirmed.
+	// AfterSubscribed calls f when the other routers have acknowledged the subscriptions that are now pending at this
+	// router.
 	AfterSubscribed func(f func())
 }
 
@@ -90,8 +93,8 @@ func New(config Config) *Barriers {
 	return &Barriers{config: config, done: map[uint64]func(){}, pending: peer.Fences{}}
 }
 
-// Send sends a barrier to each router in to that is up, except this router. It calls done once, when all have answered or
-// after Wait. done must not block.
+// Send sends a barrier to each of the given routers that is up, except this router. It calls done once, when all have
+// answered or after Timeout. done must not block.
 func (b *Barriers) Send(to []*registry.Member, conditions Conditions, done func()) {
 	to = slices.DeleteFunc(slices.Clone(to), func(m *registry.Member) bool { return m == b.config.Self || !m.Up.Load() })
 	b.mu.Lock()
@@ -140,7 +143,7 @@ func (b *Barriers) onAnswer(from *registry.Member, number uint64) {
 	}
 }
 
-// onBarrier answers a barrier when the conditions in its number are met.
+// onBarrier handles a barrier frame from another router. It answers once the Conditions that are encoded in number are met.
 func (b *Barriers) onBarrier(from *registry.Member, number uint64) {
 	conditions := Conditions(number)
 	send := func() { peer.Send(from, nil, wire.Fenced{Number: number}) }

@@ -123,7 +123,7 @@ func (c *Core) Step(f func(*control.Machine)) { c.finishStep(c.stepLocked(f), tr
 
 // deferredOutput is the part of the state machine's output that is performed after the Core's mutex is released.
 type deferredOutput struct {
-	control.Output        // for Driver.AfterStep
+	control.Output        // the output to pass to Driver.AfterStep
 	links          []Link // links with buffered messages to flush
 }
 
@@ -215,7 +215,7 @@ func (c *Core) remove(r *control.Removal) {
 	}
 }
 
-// Eject makes calls avoid a failing local callee until the time until, or ends that if until is zero. It returns false if
+// Eject makes calls avoid a failing local callee until the given time. The zero time ends the ejection. It returns false if
 // the callee has left.
 func (c *Core) Eject(callee *registry.Record, until time.Time) (found bool) {
 	seconds := uint32(0)

@@ -16,9 +16,9 @@
 //
 // # Backpressure
 //
-// Requests of sessions wait in a queue, the intake (intake.go), and each step passes a few of them to the machine. When the
-// intake is full, the sessions' connections are not read. Requests about leases have a separate queue (leasequeue.go), which
-// every step empties first.
+// Requests of sessions wait in a queue (requestqueue.go), and each step passes a few of them to the machine. When the queue is
+// full, the sessions' connections are not read. Requests about leases have a separate queue (leasequeue.go), which every
+// step empties first.
 //
 // # Batches
 //
@@ -29,6 +29,6 @@
 //
 // # Locks
 //
-// Core.sessions and leaseQueue.stepping are locked before Core.mu, and intake.mu and leaseQueue.mu after it. Handling a
-// call's frames takes none of these locks.
+// Core.sessionsLock and leaseQueue.stepMu are locked before Core.mu, and requestQueue.mu and leaseQueue.mu after it.
+// Handling a call's frames takes none of these locks.
 package core

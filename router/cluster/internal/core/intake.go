@@ -48,7 +48,7 @@ type intake struct {
 
 	mu      sync.Mutex
 	waiting fair.Queues[request]
-	length  int // the number of requests in waiting
+	length  int // the number of queued requests
 	// paused is true while the previous batch of client requests is unanswered. New requests then stay queued until that
 	// batch ends, or until there are maxRequestsPerStep of them.
 	paused bool
@@ -196,7 +196,7 @@ func (q *intake) takeSession(session wamp.ID) []request {
 	return taken
 }
 
-// Submit queues a session's request do, which Admit later runs on the state machine. It blocks while the realm has
+// Submit queues a session's request, a function that Admit later runs on the state machine. It blocks while the realm has
 // MaxWaiting requests queued, and drops the request if ctx ends meanwhile. via is the connection that the calling goroutine
 // reads, or nil.
 func (c *Core) Submit(ctx context.Context, via *backlog.Via, realm string, session wamp.ID, do func(*control.Machine)) {
@@ -240,7 +240,8 @@ func (c *Core) Admit() (more bool) {
 	c.Step(func(m *control.Machine) {
 		room := c.takeRoom()
 		if room == 0 {
-			return // Submitted is signaled when requests are accepted again
+			// Too many requests are in progress. The channel from Submitted is signaled when more can be admitted.
+			return
 		}
 		c.admit(c.intake.take(room))
 		more = c.intake.hasDue()

@@ -65,8 +65,8 @@ func (c *Core) QueueLease(session wamp.ID, do func(*control.Machine)) {
 // HurryLeases has the queued lease requests processed soon, instead of at the next tick.
 func (c *Core) HurryLeases() { c.intake.signal() }
 
-// StepLease runs do on the state machine after the queued lease requests, and returns when it has run. Concurrent callers
-// share one acquisition of the Core's mutex.
+// StepLease runs the given lease operation on the state machine after the queued ones, and returns when it has run.
+// Concurrent callers share one acquisition of the Core's mutex.
 func (c *Core) StepLease(session wamp.ID, do func(*control.Machine)) {
 	var handled atomic.Bool
 	c.leases.add(session, func(m *control.Machine) {
@@ -83,8 +83,8 @@ func (c *Core) StepLease(session wamp.ID, do func(*control.Machine)) {
 	c.finishStep(rest, true)
 }
 
-// handleLeases runs the queued lease operations on the state machine. It sets the machine's clock first, so that the
-// election of active callees treats them as a separate input.
+// handleLeases runs the queued lease operations on the state machine. It first updates the machine's clock, which also
+// resets the limit on the work that elections may do for one input.
 func (c *Core) handleLeases() {
 	inputs := c.leases.take()
 	if len(inputs) == 0 {

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// SetQuorum sets the cluster size for partitionPolicy Majority, or 0 for partitionPolicy Available. If the size grows, it
-// records the time.
+// SetQuorum sets the cluster size of which partitionPolicy Majority requires a majority, or 0 for partitionPolicy Available.
+// If the size grows, it records the time in c.clusterGrewAt.
 func (c *Core) SetQuorum(replicas int) {
 	grows := false
 	c.Step(func(m *control.Machine) {
@@ -21,9 +21,9 @@ func (c *Core) SetQuorum(replicas int) {
 	}
 }
 
-// AnswersLinkCheck reports whether this router may answer a liveness probe from the router from, whose link came up at
-// upSince. The answer substitutes for a late heartbeat confirmation. It is withheld until that router is sure to know of the
-// last increase of the cluster size.
+// MayAnswerLinkCheck reports whether this router may answer a liveness probe from the given router, whose link came up at
+// upSince. That router accepts the answer in place of a late reply to its heartbeat. The answer is withheld until that
+// router is sure to know of the last increase of the cluster size.
 //
 // The answer travels on the connection for calls, and could overtake the control message that announces the larger size. The
 // other router could then keep a callee active with a majority of the old size. The announcement has arrived once that

@@ -15,7 +15,8 @@ import (
 type Link struct {
 	link   peer.Link
 	outbox fanout.Outbox
-	// fragmentLocks and assemblies are used to send and receive large payloads; see fragments.go.
+	// fragmentLocks serializes the sending of large payloads in fragments, and reassembly collects the received fragments;
+	// see fragments.go.
 	fragmentLocks fragmentLocks
 	assemblies    reassemblyBuffers
 }
@@ -29,7 +30,7 @@ func (l *Link) Close() {
 	l.assemblies.drop()
 }
 
-// Carrier is a link between routers that carries events.
+// LinkProvider is implemented by a connection between routers that carries events. Events returns its flow-control state.
 type Carrier interface {
 	Events() *Link
 }

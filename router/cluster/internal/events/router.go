@@ -27,8 +27,8 @@ type Config struct {
 	Memory *budget.Budget
 	// Go starts a goroutine.
 	Go func(func())
-	// Deliver passes an event to the local subscribers, Keep stores an event that another router has retained, and Kept
-	// lists the stored events. They are the methods Event, Keep and Kept of cluster.Host.
+	// Deliver passes an event to the local subscribers, StoreRetained stores an event that another router has retained, and
+	// ListRetained lists the stored events. They are the methods Event, Keep and Kept of cluster.Host.
 	Deliver func(realm string, e *Event) Waiter
 	Keep    func(realm string, e *Event)
 	Kept    func(realm string, yield func(e *Event) bool)
@@ -112,8 +112,8 @@ func (r *Router) onEvent(from *registry.Member, l *Link, f *wire.Frame) {
 	})
 }
 
-// confirmInOrder confirms a frame that has no event to deliver. Confirmations are cumulative, so it is queued behind any
-// earlier events that are still undelivered.
+// confirmInOrder acknowledges, for flow control, a received frame that has no event to deliver. Acknowledgements are
+// cumulative, so this one is queued behind any earlier events that are still undelivered.
 func (r *Router) confirmInOrder(source fanout.Source, l *Link, header fanout.Header) {
 	switch {
 	case r.inbox.MustQueue(source, header):
@@ -155,7 +155,8 @@ func (r *Router) Publish(realm string, e *Event) {
 	}
 }
 
-// withAllMembers returns subscribed, extended by all other routers that it does not list.
+// withAllMembers returns the receivers of an event that goes to every router: the given routers with subscribers, and all
+// other routers.
 func (r *Router) withAllMembers(subscribed []registry.Receiver) []registry.Receiver {
 	to := slices.Clip(subscribed)
 	for _, m := range r.table.AllMembers() {

@@ -20,7 +20,7 @@ const maxSlowTime = 5 * time.Second
 // slowTopics are the topics with a slow subscriber on another router. Publishers here wait a
 // moment before the next event, as they do for a slow subscriber of their own router.
 type slowTopics struct {
-	count atomic.Int64 // len(at), so that publishers need no lock while at is empty
+	count atomic.Int64 // len(byTopic), so that publishers need no lock while it is empty
 	mu    sync.Mutex
 	at    map[topicKey]*slowTopic
 }
@@ -98,8 +98,8 @@ func (c *slowTopics) forget(by *registry.Member) {
 	}
 }
 
-// wait briefly blocks the publisher of e if another router has reported a slow subscriber of topic k. to lists the routers
-// that e was sent to.
+// wait briefly blocks the publisher of e if another router has reported a slow subscriber of topic k. The last argument
+// lists the routers that e was sent to.
 func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 	t, keptUp := c.find(k, to)
 	if keptUp {
@@ -119,7 +119,7 @@ func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 	})
 }
 
-// find returns the state of topic k, or nil if it has no slow subscriber. keptUp is true if any router in to has a
+// find returns the state of topic k, or nil if it has no slow subscriber. keptUp is true if any of the given routers has a
 // subscriber that is not slow.
 func (c *slowTopics) find(k topicKey, to []registry.Receiver) (t *slowTopic, keptUp bool) {
 	if c.count.Load() > 0 {

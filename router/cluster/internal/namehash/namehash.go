@@ -12,7 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// dropped is the mask of the bits that Cut removes from every hash.
+// truncatedBits is the mask of the bits that are cleared in every hash. It is 0 unless a test has called Cut to provoke
+// collisions.
 var dropped atomic.Uint64
 
 // Sum returns the hash of a name in 1..2^53, the range of WAMP ids. kind separates procedures from topics.

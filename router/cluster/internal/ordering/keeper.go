@@ -38,9 +38,9 @@ type Keeper struct {
 	// seen maps each route to the highest number of a marker frame that has arrived on it or has timed out. No call waits
 	// any longer for the calls sent before that marker.
 	seen map[route]uint64
-	// delayed maps a route to the calls whose first missing ordering marker is expected on it, sorted by that marker's
-	// number. No list is empty. The index avoids a scan for each call or marker, since a paused router can delay thousands
-	// of calls.
+	// delayed holds the calls that wait for a marker frame, which shows that their callers' earlier calls have arrived. It
+	// maps the route of a call's first missing marker to the calls, sorted by that marker's number. No list is empty. The
+	// index avoids a scan for each call or marker, since a paused router can delay thousands of calls.
 	delayed map[route][]*delayedCall
 	// checkScheduled is true while the timer for the next check of the delayed calls is set. It is always true while any
 	// call is delayed.
@@ -48,7 +48,7 @@ type Keeper struct {
 }
 
 // route is a path on which calls, and the marker frames behind them, reach this router. origin is the hash of the caller's
-// router, and through is that of the forwarding router. On a direct path, through equals origin.
+// router, and forwarder is that of the forwarding router. On a direct path, the two are equal.
 type route struct{ origin, through uint64 }
 
 func (r route) compare(o route) int {
@@ -57,15 +57,17 @@ func (r route) compare(o route) int {
 
 // delayedCall is a call that is held back at its callee's router until the caller's earlier calls have arrived.
 type delayedCall struct {
-	number      uint64 // the call's number at the caller's router
-	origin      uint64
-	behind      wire.Marks
-	since       time.Time
-	release     func()
-	missingMark uint64 // the number of the first awaited ordering marker
+	number  uint64 // the call's number at the caller's router
+	origin  uint64
+	behind  wire.Marks
+	since   time.Time
+	release func()
+	// firstMissingMarker is the number of the first marker frame that the call still waits for. A marker shows that earlier
+	// calls have arrived.
+	missingMark uint64
 }
 
-// NewKeeper returns a Keeper, which keeps calls in order at the router self. numbers is the counter that numbers that
+// NewKeeper returns a Sequencer, which keeps calls in order at the router self. numbers is the counter that numbers that
 // router's calls.
 func NewKeeper(self *registry.Member, table *registry.Table, clock Clock, numbers *atomic.Uint64) *Keeper {
 	return &Keeper{
@@ -78,9 +80,9 @@ func NewKeeper(self *registry.Member, table *registry.Table, clock Clock, number
 	}
 }
 
-// Deliver calls deliver to pass a call to a local callee, and returns its error. behind lists the markers that follow the
-// caller's earlier calls on other paths. If one has not arrived, early is true. deliver must then store the call, and return
-// a function that releases it.
+// Deliver runs the callback deliver to pass a call to a local callee, and returns its error. The parameter behind lists the
+// marker frames that were sent after the caller's earlier calls on other paths. If one has not arrived, the call has
+// overtaken them, and early is true. The callback must then store the call, and return a function that releases it.
 //
 // origin is the caller's router, and number is the call's number there, or 0 if the call has not left that router.
 func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint64, deliver func(early bool) (release func(), err error)) error {
@@ -104,8 +106,8 @@ func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint
 	return nil
 }
 
-// Arrived reports whether a local caller's call could be delivered at once, because none of the markers in behind, which
-// follow its earlier calls, is still awaited.
+// MarkersArrived reports whether a local caller's next call can be delivered without overtaking its earlier calls. That is
+// so if none of the given marker frames, which were sent after those calls, is still awaited.
 func (k *Keeper) Arrived(behind wire.Marks) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -168,8 +170,8 @@ func (k *Keeper) routeOf(origin uint64, mark wire.MarkID) (route, bool) {
 	return route{origin, origin}, mark.To == k.self.Hash
 }
 
-// awaits reports whether the ordering marker with number has not arrived on the route yet, but still can. It cannot if this
-// router has no link to on.through.
+// isMarkerPending reports whether the marker frame with the given number, which follows earlier calls on the route, has not
+// arrived yet but still can. It cannot if this router has no link to the route's forwarder.
 func (k *Keeper) awaits(on route, number uint64) bool {
 	if k.seen[on] >= number {
 		return false
@@ -178,8 +180,8 @@ func (k *Keeper) awaits(on route, number uint64) bool {
 	return through != nil && (through == k.self || through.Connected.Load())
 }
 
-// firstMissing returns the route and number of the first marker frame that a call must still wait for, among those listed in
-// behind. The number is 0 if there is none.
+// firstMissing returns the route and number of the first of the given marker frames that a call must still wait for, so as
+// not to overtake earlier calls. The number is 0 if there is none.
 func (k *Keeper) firstMissing(origin uint64, behind wire.Marks) (on route, number uint64) {
 	for mark := range behind.All {
 		r, comesHere := k.routeOf(origin, mark)

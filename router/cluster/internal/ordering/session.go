@@ -29,7 +29,7 @@ type Session struct {
 	behind wire.Marks
 }
 
-// path is the first hop of calls to other routers.
+// path tracks the calls that one session has in flight to one other router, which either delivers or forwards them.
 type path struct {
 	to *registry.Member
 	// viaOwner is true if the receiving router chooses the callee, which may be at any router. Otherwise the callee is
@@ -48,7 +48,8 @@ type SentCall struct {
 	number uint32 // the call's sequence number in its session
 }
 
-// End records that the call was answered, or has not arrived. It must be called once, from any goroutine.
+// End records that the call is no longer in flight, because it was answered or failed to arrive. It must be called once,
+// from any goroutine.
 func (d SentCall) End() {
 	if d.path != nil {
 		d.path.inFlight.Add(-1)
@@ -65,8 +66,8 @@ func (s *Session) SentAfter(d SentCall) bool {
 	return s.callCount != d.number
 }
 
-// pathTo returns the session's path to the router to, and adds it if necessary. dealt is true if that router chooses the
-// callee.
+// pathTo returns the session's path to the given router, and adds it if necessary. choosesCallee is true if that router
+// chooses the callee.
 func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 	for _, p := range s.paths {
 		if p.to == to && p.viaOwner == dealt {
@@ -81,8 +82,9 @@ func (s *Session) pathTo(to *registry.Member, dealt bool) *path {
 	return added
 }
 
-// Depart records a call that is about to be sent to the router to, which chooses the callee if dealt is true. It returns the
-// ordering markers that must arrive before the call is delivered. Session.Sent must be called afterwards.
+// BeginSend records a call that is about to be sent to the given router. choosesCallee is true if that router chooses the
+// callee. It returns the marker frames that follow the session's earlier calls, and must arrive before this call is
+// delivered. Session.FinishSend must be called afterwards.
 func (k *Keeper) Depart(s *Session, to *registry.Member, dealt bool) (SentCall, wire.Marks) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -107,9 +109,9 @@ func (k *Keeper) DepartHere(s *Session) wire.Marks {
 	return k.markOtherPaths(s, nil, false)
 }
 
-// markOtherPaths sends a marker frame on each path with calls that the session's next call could overtake. It returns the
-// markers that must arrive before the next call is delivered. to is the router that gets that call, or nil for a local
-// callee, and dealt is true if that router chooses the callee.
+// sendMarkersOnOtherPaths keeps the session's next call from overtaking its calls on other paths. It sends a marker frame
+// after those calls, and returns the markers that must arrive before the next call is delivered. The parameter to is the
+// router that gets that call, or nil for a local callee. choosesCallee is true if that router chooses the callee.
 func (k *Keeper) markOtherPaths(s *Session, to *registry.Member, dealt bool) wire.Marks {
 	if k.table.Flaw.Is(registry.FlawNoMarks) {
 		return ""

@@ -12,8 +12,8 @@ import (
 // behind the calls on every link. When all members have answered, everything that was sent before it has been handled.
 type Fences map[uint64]map[*registry.Member]bool
 
-// Start sends the routers in to a fence: a frame that each answers once it has handled all earlier frames. It returns true
-// if there is no answer to wait for.
+// Start sends a fence to the given routers: a frame that each answers once it has handled all earlier frames. It returns
+// true if there is no answer to wait for.
 func (f Fences) Start(fence uint64, to []*registry.Member) bool {
 	wait := map[*registry.Member]bool{}
 	for _, m := range to {
@@ -28,7 +28,8 @@ func (f Fences) Start(fence uint64, to []*registry.Member) bool {
 	return false
 }
 
-// Answered records a member's answer to fence, and reports whether all members have now answered.
+// RecordAnswer records that a router has handled all frames up to the marker frame numbered fence. It reports whether all
+// routers have now done so.
 func (f Fences) Answered(fence uint64, from *registry.Member) bool {
 	wait, ok := f[fence]
 	if !ok {
@@ -42,7 +43,8 @@ func (f Fences) Answered(fence uint64, from *registry.Member) bool {
 	return true
 }
 
-// Drop stops waiting for a member whose links broke. It returns the fences that are complete now.
+// Drop stops waiting for answers from a router whose links broke. It returns the numbers of the fences (marker frames) for
+// which no other answer is missing.
 func (f Fences) Drop(m *registry.Member) []uint64 {
 	var done []uint64
 	for _, fence := range slices.Sorted(maps.Keys(f)) {

@@ -21,7 +21,8 @@ const (
 	// Attributes is the first version whose routers hide a caller's attributes from a callee that has not asked for caller
 	// disclosure.
 	Attributes = 8
-	// PausedRecords is the first version whose routers deliver callbacks (calls that the callee's open calls may have
-	// caused) to a registration with Standing.Paused.
+	// VersionWithPausedCallbacks is the first version whose routers still deliver callbacks to a registration whose new
+	// calls are held back for a handover. A callback is a call that the callee's own open calls may have caused, and may be
+	// waiting for.
 	PausedRecords = 8
 )

@@ -20,7 +20,7 @@ func (r *Router) join() error {
 	c := cluster.Config{Cluster: "alone", Replica: "wamp-router", Logger: r.log, Host: r.realms.Host(), Memory: r.memory, CallHeld: r.admin.CallHeld, Fabric: r.cfg.Fabric}
 	c.AwaitDeclarations = true
 	c.CountMemory = r.realms.CountList
-	if r.cfg.Fabric == (fabric.Sockets{}) { // tests in virtual time must not depend on the machine
+	if r.cfg.Fabric == (fabric.Sockets{}) { // tests in virtual time must not depend on the host's CPU limit
 		r.cpu = cpulimit.NewMonitor(os.DirFS("/"))
 		c.Throttled = r.cpu.Throttled
 	}
@@ -102,7 +102,7 @@ func (r *Router) applyKeys(keys [][]byte, err error) {
 	}
 }
 
-// decoyKey returns the secret from which decoys, the fake log-in challenges for unknown authids, are derived. It is the same
+// fakeChallengeKey returns the secret from which the fake log-in challenges for unknown authids are derived. It is the same
 // on every router, except during a key rotation. It is nil if no cluster key is configured.
 func (r *Router) decoyKey() []byte {
 	if keys := r.node.Keys(); len(keys) > 0 {
@@ -117,7 +117,7 @@ func (r *Router) renewDecoys() {
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	if r.applied != nil {
-		declared, _ := realms.DeclarationsOf(r.applied) // apply has validated these documents
+		declared, _ := realms.DeclarationsOf(r.applied) // cannot fail: the documents were validated when they were applied
 		r.serveDocuments(r.applied, declared)
 	}
 }

@@ -33,8 +33,8 @@ type DevConfig struct {
 	// Listen is the client address of the first router, as host:port. Each further router listens 10 ports higher. A
 	// router's administration port is its client port plus 1. Port 0 selects free ports.
 	Listen string
-	// Documents are files and folders to serve and watch. Without any, the realm "realm1" is open
-	// to everyone.
+	// Documents are the files and folders with the realms, services and procedures to serve. They are watched for changes.
+	// Without any, the realm "realm1" is open to everyone.
 	Documents []string
 	// OpenRealms serves each realm that the procedures and services name as open to everyone, unless Documents contains a
 	// WampRealm. See [AddOpenRealms].
@@ -63,7 +63,7 @@ type Dev struct {
 	// restarts maps each router's name to its channel of restart requests, which Run reads. The map does not change after
 	// StartDev.
 	restarts map[string]chan restart
-	// started is closed when StartDev has filled restarts.
+	// started is closed when StartDev has filled the map Dev.restarts, so that HTTP handlers may read it.
 	started chan struct{}
 }
 

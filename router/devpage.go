@@ -34,7 +34,7 @@ func (s *devSource) replace(i int, r *Router) {
 	s.routers[i] = r
 }
 
-// gossipAddresses returns the gossip addresses of all routers other than except.
+// gossipAddresses returns the gossip addresses of the routers, omitting the router passed as except.
 func (s *devSource) gossipAddresses(except *Router) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -47,7 +47,7 @@ func (s *devSource) gossipAddresses(except *Router) []string {
 	return addresses
 }
 
-// Look implements ui.Source.
+// Look returns the current state of the development cluster for the web page. It implements ui.Source.
 func (s *devSource) Look(context.Context) (*ui.Cluster, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -89,7 +89,7 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 	}
 }
 
-// restartConfig returns the configuration for a new router with the name and the ports of stopped.
+// restartConfig returns the configuration for a router that replaces the stopped router, with the same name and ports.
 func (d *Dev) restartConfig(stopped *Router) Config {
 	cfg := stopped.cfg
 	cfg.Configuration = stopped.cfg.Configuration.DeepCopy()

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
 )
 
-// apply begins to serve docs. If err is set or docs is invalid, the previous documents stay in use, and Router.State reports
-// the error.
+// apply puts the realms, services and procedures in docs into effect. err is the error from loading them. If it is set or
+// docs is invalid, the previous ones stay in use, and Router.State reports the error.
 func (r *Router) apply(docs *config.Documents, err error) {
 	if err == nil && r.cfg.openRealms {
 		err = AddOpenRealms(docs)

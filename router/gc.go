@@ -27,9 +27,9 @@ const (
 // gcPacer decides whether the GC runs more often than usual. It should while there are many procedures, except during a
 // burst of registrations: the heap then grows with live data, and frequent collections free little.
 type gcPacer struct {
-	procedures int64 // at the last sample
+	procedures int64 // the number of procedures at the last sample
 	many       bool
-	burstLeft  int // samples until the burst is over
+	burstLeft  int // samples until a burst of registrations counts as ended
 }
 
 // frequent records a sample of the number of procedures, and reports whether the GC should run more often. If memoryShort is

@@ -55,8 +55,9 @@ func (r *Router) awaitJoined(ctx context.Context) {
 	}
 }
 
-// httpHandler returns the handler for a path of the HTTP API, or nil. No realm is known before the documents are read, and
-// clients do not retry a 404. So a request waits for the documents, for at most half of the time that it has to send its body.
+// httpHandler returns the handler for a path of the HTTP API, or nil. A starting router would answer 404 until it has loaded
+// its realms, and clients do not retry a 404. So a request waits for the realms, for at most half of the time that it has to
+// send its body.
 func (r *Router) httpHandler(path string) transport.RequestHandler {
 	if r.hasReadDocuments() || strings.Count(path, "/") < 2 { // a path such as /ws names no realm
 		return r.http.Handler(path)

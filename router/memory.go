@@ -70,8 +70,8 @@ func (r *Router) releaseMemory() {
 // burst detects when a counter has stopped growing after a large increase.
 type burst struct{ least, last, baseline int64 }
 
-// over records the counter's current value, and reports whether a burst has ended: the counter has grown by at least b.least
-// since the last burst, but by at most a tenth of that since the last call.
+// observe records the counter's current value, and reports whether a burst has ended: the counter has grown by at least
+// b.minGrowth since the last burst, but by at most a tenth of that since the last call.
 func (b *burst) over(now int64) bool {
 	growth := now - b.last
 	b.last = now

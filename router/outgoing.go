@@ -29,8 +29,8 @@ func (r *Router) startOutgoing(limits *dealer.Limits) {
 	})
 }
 
-// planOutgoing applies the allowed hosts and the webhooks of docs, and returns the compiled plan. Call it before the realms
-// of docs are served, so that webhooks do not miss the first events.
+// planOutgoing applies the settings for outgoing HTTP requests in docs (the allowed hosts and the webhooks), and returns
+// them in compiled form. Call it before the realms of docs are served, so that webhooks do not miss the first events.
 func (r *Router) planOutgoing(docs *config.Documents) *outgoing.Plan {
 	plan := outgoing.Compile(docs)
 	r.egress.SetEgress(docs.Egress())

@@ -46,7 +46,7 @@ type Config struct {
 	// Documents is a fixed set of realms, services and procedures to serve. If it is nil, the router serves the files that
 	// Configuration names, and reloads them when they change.
 	Documents *config.Documents
-	// Version of the binary, for WELCOME and the state stream.
+	// Version is the router's version, which it reports in WELCOME and on the administration port.
 	Version string
 	// Limits are the limits of client connections. If it is the zero value, the limits come from Configuration.
 	Limits transport.Config
@@ -58,7 +58,8 @@ type Config struct {
 	// tests.
 	PromptRefusals bool
 	// Development allows connections from web pages that were loaded from localhost or from a file, and raises log lines
-	// about clients to the level WARN. It also makes the router skip other tools' files in the folders of documents.
+	// about clients to the level WARN. It also makes the router skip other tools' files in the folders from which it loads
+	// realms, services and procedures.
 	Development bool
 	// AuthenticatorWait is how long a client waits for an authenticator that is not registered.
 	// Default 5 s, and at most half of HandshakeTimeout.
@@ -97,7 +98,7 @@ type Router struct {
 	recorder    *report.Recorder
 	registry    *prometheus.Registry
 	sessions    session.Config
-	memory      *budget.Budget // for all clients together
+	memory      *budget.Budget // the memory budget that all clients share
 
 	egress   *outgoing.Client
 	webhooks *outgoing.Webhooks
@@ -107,8 +108,8 @@ type Router struct {
 	realms   *realms.Set
 	logins   *login.Gate
 	served   atomic.Pointer[v1alpha1.RouterDocumentsState]
-	applying sync.Mutex        // held while documents are applied
-	applied  *config.Documents // the last valid realms, services and procedures; guarded by applying
+	applying sync.Mutex        // held while realms, services and procedures are reloaded
+	applied  *config.Documents // the last valid realms, services and procedures; guarded by applyMu
 	keys     keyReport
 	joined   atomic.Bool // true once the router has joined the cluster
 	// joinWaitOver is closed when log-ins no longer wait for the router to join the cluster; see joinwait.go.
@@ -262,8 +263,8 @@ func (r *Router) clientCAFailed(err error) {
 	r.log.Error("cannot use the new client CA file, the previous authorities stay in use", "error", err)
 }
 
-// documentSource is implemented by a test's Config.Fabric that supplies the documents in place of files. The router then
-// reads the peers file only once.
+// documentSource lets a test supply realms, services and procedures without files. If the simulated network in Config.Fabric
+// implements it, the router uses it, and reads the peers file only once.
 type documentSource interface {
 	WatchDocuments(apply func(*config.Documents, error))
 }

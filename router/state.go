@@ -83,12 +83,13 @@ func (r *Router) Missing() []string {
 	return r.NotServing()
 }
 
-// maxStall is how long one step of the cluster protocol's loop may last before the router reports that it is not ready.
-// Registrations, leases and take-overs wait while a step is blocked.
+// maxStall is how long the cluster's state machine may be blocked on one input before the router reports that it is not
+// ready. Registrations, leases and take-overs wait during that time.
 const maxStall = 2 * time.Second
 
-// SinceLastStep returns how long ago the cluster protocol began its latest step. A healthy router begins one every 20 ms.
-// It returns 0 once Close has begun, which ends the steps. It takes no lock, so it also answers while a step is blocked.
+// SinceLastStep returns how long ago the cluster's state machine began to handle its latest input. In a healthy router, a
+// timer provides an input every 20 ms. It returns 0 once Close has begun, which stops the state machine. It takes no lock,
+// so it also answers while the state machine is blocked.
 func (r *Router) SinceLastStep() time.Duration {
 	if r.ctx.Err() != nil {
 		return 0
@@ -103,7 +104,7 @@ func (r *Router) NotServing() []string {
 		return []string{stopping}
 	}
 	stalled := r.node.SinceLastStep()
-	if stalled > maxStall { // the calls below could block on the stalled step
+	if stalled > maxStall { // the calls below could block on the stalled state machine's mutex
 		return []string{"the cluster protocol has been in one step for " + stalled.Round(time.Second).String()}
 	}
 	var missing []string
@@ -188,8 +189,8 @@ func (r *Router) watchReadiness() {
 	}
 }
 
-// reportCPUShortage returns the current warning about a CPU limit that is too low, or "". If the result differs from before,
-// it notifies the state stream and logs any warning.
+// reportCPUShortage returns the current warning about a CPU limit that is too low, or "". If that differs from the previous
+// result, passed as before, it notifies the watchers of the router's state and logs any warning.
 func (r *Router) reportCPUShortage(before string) string {
 	shortage := r.cpu.Shortage()
 	if shortage == before {
@@ -211,8 +212,8 @@ func (r *Router) excessRoutersWarning() string {
 	return r.node.Surplus()
 }
 
-// reportSurplus returns the current warning about more routers than the WampCluster allows, or "". If the result differs
-// from before, it notifies the state stream and logs any warning.
+// reportExcessRouters returns the current warning about more routers than the WampCluster allows, or "". If that differs
+// from the previous result, passed as before, it notifies the watchers of the router's state and logs any warning.
 func (r *Router) reportSurplus(before string) string {
 	surplus := r.excessRoutersWarning()
 	if surplus == before {

@@ -6,20 +6,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// One batch of callbacks can answer many requests of each session. Their writes are buffered and flushed together, so that a
-// session gets its answers in one write, and its connection needs no writer goroutine.
+// Callbacks send the replies to client requests such as REGISTER, and one batch of callbacks can send many to each session.
+// The replies are buffered and flushed together, so that a session gets them in one write, and its connection needs no
+// writer goroutine.
 
 const (
-	// callbacksPerWrite is the maximum number of callbacks that run before their buffered answers are flushed to the
-	// clients.
+	// callbacksPerWrite is the maximum number of completion callbacks, such as those of Register, that run before their
+	// buffered replies are flushed to the clients.
 	callbacksPerWrite = 256
 	// maxInlineFlushes is the maximum number of connections that the callback goroutine flushes itself, instead of starting
 	// a goroutine. Flushing delays later callbacks, which may be urgent, such as the answer to a lease request.
 	maxInlineFlushes = 16
 )
 
-// AnswerVia returns the backlog.Via that batches the writes of answers to Register and Subscribe. Only the done functions of
-// those methods may use it.
+// AnswerVia returns the object that batches the socket writes of REGISTERED and SUBSCRIBED messages. Only the done callbacks
+// of Register and Subscribe may use it.
 func (r *Realm) AnswerVia() *backlog.Via { return r.node.answers }
 
 // runCallbacks calls callbacks in order, and flushes the messages that they have buffered for clients.

@@ -93,8 +93,8 @@ type (
 	CancelMode = calls.CancelMode
 	// Waiter blocks a sender until there is capacity for its call or event.
 	Waiter = calls.Waiter
-	// NoRoom is the error for a call that cannot be delivered because there is no memory for a copy. It is a variant of
-	// ErrBusy.
+	// NoRoom is the error for a call that cannot be delivered because the router's memory budget does not allow a copy of
+	// it. It is a variant of ErrBusy.
 	NoRoom = calls.NoRoom
 	// CalleeHealth tracks the failed calls of one registration, for outlier detection.
 	CalleeHealth = calls.CalleeHealth
@@ -106,7 +106,7 @@ type Event = events.Event
 const (
 	// ReceiveProgress means that the caller accepts progressive results (CALL.Options.receive_progress).
 	ReceiveProgress = calls.ReceiveProgress
-	// Progress means that further pieces of this call follow (CALL.Options.progress).
+	// Progress means that further chunks of this progressive call follow (CALL.Options.progress).
 	Progress = calls.Progress
 	// Queue makes the call wait at its callee, because every callee is at its concurrency limit.
 	// The cluster does not set it: calls wait at their caller's replica.

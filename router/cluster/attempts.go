@@ -7,15 +7,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// MaxAttempts returns how often an idempotent call of the URI may be delivered, or 0 if that is not
-// declared.
+// MaxAttempts returns how often an idempotent call of the URI may be delivered, or 0 if no WampProcedure or WampService sets
+// that limit.
 func (r *Realm) MaxAttempts(uri string) (most int) {
 	return r.node.calls.Settings(r.name, uri, r.serving(uri)).MaxAttempts
 }
 
-// CanResend reports whether a lost call of a registration may be retried at another callee: the procedure is idempotent, and
-// has a reachable callee other than session. If only some URIs below a pattern are idempotent, the flag LastAttempt prevents
-// retries for the others.
+// CanResend reports whether a call that was lost with the callee session may be retried at another callee: the
+// registration's procedure is idempotent, and has another reachable callee. For a pattern registration it is enough that
+// some matching URIs are idempotent. Calls of the other URIs carry the flag LastAttempt, which prevents their retry.
 func (r *Realm) CanResend(registration, session wamp.ID) bool {
 	p, ok := r.node.table.Procedures.Get(registration)
 	if !ok {

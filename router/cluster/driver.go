@@ -60,7 +60,7 @@ func (d *driver) AfterStep(out control.Output) {
 	}
 }
 
-// step runs f on the control state machine under the core's mutex, and performs the resulting actions.
+// step runs f with the cluster's state machine locked, and then performs the resulting actions, such as sending messages.
 func (n *Node) step(f func(*control.Machine)) { n.core.Step(f) }
 
 // stepInOrder runs f on the control state machine, after all queued requests of session.

@@ -32,8 +32,8 @@ func (n *Node) ForgetMembers() {
 				m.LastLostCallVia.Delete(lost)
 			default:
 				n.goneMembers[lost] = true
-				// The map of a departed member is never read. Clear it, or repeated restarts would build a chain of
-				// references that keeps all earlier members in memory.
+				// This map refers to other routers, and is never read once its own router is gone. Clear it, or repeated
+				// restarts would build a chain of references that keeps all earlier members in memory.
 				lost.LastLostCallVia.Clear()
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Member returns the name of this replica for this run of the process.
+// Member returns the ID of this router process: the replica's name plus a random part that changes with each restart.
 func (n *Node) Member() string { return string(n.self.ID) }
 
 // Members returns the sorted names of the replicas in the cluster, including this one.
@@ -65,8 +65,8 @@ func (n *Node) Procedures(yield func(registry.ProcedureInfo) bool) {
 	})
 }
 
-// CalleeCounts yields the realm and the number of callees of each procedure that Procedures yields. It does not take the
-// core's mutex.
+// CalleeCounts yields the realm and the number of callees of each registered procedure. It does not lock the cluster's state
+// machine.
 func (n *Node) CalleeCounts(yield func(realm string, callees int) bool) {
 	more := true
 	batch := make([]*registry.Procedure, 0, countBatch)
@@ -115,7 +115,7 @@ func yieldCalleeCounts(batch []*registry.Procedure, yield func(realm string, cal
 type LinkInfo struct {
 	Replica string
 	Member  member.ID
-	// Address is the address for links that the replica has announced. It is empty if gossip does not know the replica.
+	// Address is where the replica accepts connections from other routers. It is empty if gossip does not know the replica.
 	Address string
 	// Up is true if calls can be sent on the link.
 	Up bool
@@ -148,9 +148,9 @@ func (n *Node) Links() []LinkInfo {
 	return links
 }
 
-// LastTurn returns the sort key (stamp) of the callee that got a procedure's last cluster-wide round-robin call, or 0 if
-// there was no call yet. deals is false if this replica does not choose the procedure's callees, or the procedure has no
-// such rotation.
+// LastTurn identifies the callee that got a procedure's last round-robin call, by the sequence number of its registration
+// (stamp). That is 0 if there was no call yet. The bool is false if this router does not choose the procedure's callees, or
+// the procedure has no cluster-wide rotation.
 func (n *Node) LastTurn(key registry.ProcedureKey) (stamp uint64, deals bool) {
 	p, found := n.table.Find(key)
 	if !found {
@@ -160,8 +160,8 @@ func (n *Node) LastTurn(key registry.ProcedureKey) (stamp uint64, deals bool) {
 	return turn.Stamp, deals
 }
 
-// Turn returns the round-robin position of the procedure with the registration ID that clients see. deals is false if this
-// replica does not choose the procedure's callees, or the procedure has no cluster-wide rotation.
+// Turn returns the round-robin position of the procedure with the registration ID that clients see. The bool is false if
+// this router does not choose the procedure's callees, or the procedure has no cluster-wide rotation.
 func (n *Node) Turn(registration wamp.ID) (turn registry.Turn, deals bool) {
 	p, found := n.table.FindPublic(registration)
 	if !found {

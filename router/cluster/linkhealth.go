@@ -31,7 +31,7 @@ func (n *Node) onPing(l *nodeLink, f *wire.Frame) {
 	peer.SendOn(l, f.Via, ping)
 }
 
-// relayOf returns the member that relays a new link, or nil.
+// relayOf returns the third router through which the link l is tunneled, or nil if l is direct.
 func (n *Node) relayOf(l *link.Link) *registry.Member {
 	if l.Direct() {
 		return nil

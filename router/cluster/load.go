@@ -83,8 +83,9 @@ func (r *Realm) QueuedCalls() (n int) {
 	return n
 }
 
-// declarationFor returns the key of the registered procedure that matches called, or else of the best matching declaration.
-// patterns caches an index of each realm's declared patterns, and is filled on demand.
+// declarationFor returns the key of the registered procedure that matches the called URI, or else of the best matching
+// WampProcedure or WampService entry. patterns caches an index of each realm's declared URI patterns, and is filled on
+// demand.
 func (n *Node) declarationFor(called Called, declared map[registry.ProcedureKey]*registry.Declaration, patterns map[string]*pattern.Index[registry.ProcedureKey]) registry.ProcedureKey {
 	exact := registry.ProcedureKey{Realm: called.Realm, Match: registry.Exact, URI: called.URI}
 	_, ok := n.table.Find(exact)

@@ -30,8 +30,8 @@ type metaQueue struct {
 	// round-robin order, with the current realm first.
 	byRealm map[string]*realmEvents
 	order   []*realmEvents
-	spare   *realmEvents // an empty value that is kept for reuse
-	last    uint64       // the number of the last item
+	spare   *realmEvents // an emptied realm queue, kept to save an allocation
+	last    uint64       // the sequence number of the item queued last
 }
 
 // realmEvents holds the queued meta events and callbacks of one realm.
@@ -41,7 +41,7 @@ type realmEvents struct {
 	activations fifo[activation]
 }
 
-// metaItem is either a meta event, or a callback (then) that runs after the earlier events are published.
+// metaItem is either a meta event, or a callback that runs after the earlier events are published.
 type metaItem struct {
 	number uint64
 	event  control.MetaEvent
@@ -78,8 +78,8 @@ func (q *metaQueue) add(events []control.MetaEvent) {
 	}
 }
 
-// after arranges for f to be called once the currently queued events of the selected realms are published. f always runs on
-// the goroutine of serve.
+// afterPublished arranges for f to be called once the currently queued events of the selected realms are published. f always
+// runs on the goroutine that publishes them.
 func (q *metaQueue) after(selected func(realm string) bool, f func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -92,7 +92,7 @@ func (q *metaQueue) after(selected func(realm string) bool, f func()) {
 	if len(realms) == 0 {
 		realms = append(realms, q.realm(""))
 	}
-	left := len(realms) // only the goroutine of serve uses it from here on
+	left := len(realms) // needs no lock: only the publishing goroutine uses it from here on
 	q.last++
 	for _, realm := range realms {
 		realm.others.push(metaItem{number: q.last, then: func() {
@@ -104,8 +104,8 @@ func (q *metaQueue) after(selected func(realm string) bool, f func()) {
 	}
 }
 
-// realm returns the queue of the named realm. If there is none, it creates one and wakes serve. The caller must hold mu and
-// add an item.
+// realm returns the queue of the named realm. If there is none, it creates one and wakes the publishing goroutine. The
+// caller must hold mu and add an item.
 func (q *metaQueue) realm(name string) *realmEvents {
 	if realm := q.byRealm[name]; realm != nil {
 		return realm
@@ -144,8 +144,8 @@ func (q *metaQueue) serve(ctx context.Context, publish func(*control.MetaEvent))
 	}
 }
 
-// next pops the next item into item, and returns false if there is none. turn is when the time slice of q.order[0] began;
-// next updates it when it moves on to another realm.
+// next pops the next event or callback into item, and returns false if there is none. Realms are served in time slices.
+// sliceStart is when the current realm's slice began; next updates it when it moves on to another realm.
 func (q *metaQueue) next(item *metaItem, turn *time.Time) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -182,7 +182,7 @@ func (r *realmEvents) pop() metaItem {
 // fifo is a queue that reuses its memory. The zero value is empty.
 type fifo[T any] struct {
 	items []T
-	head  int // the items before it were removed
+	head  int // index of the oldest item that is still queued
 }
 
 func (f *fifo[T]) len() int  { return len(f.items) - f.head }

@@ -12,7 +12,8 @@ func (n *Node) SendNote(to *registry.Member, content string) bool {
 	return peer.Send(to, nil, wire.Note{Content: content})
 }
 
-// receiveNote passes f to the host if it carries a part of another router's incident history, and reports whether it does.
+// receiveIncidentHistory reports whether f carries a part of another router's incident history. If so, it passes the content
+// to the Host.
 func (n *Node) receiveNote(from *registry.Member, f *wire.Frame) bool {
 	if f.Kind != wire.KindNote {
 		return false

@@ -67,8 +67,8 @@ func (n *Node) afterSubscribed(done func()) {
 	go n.core.SubmitBehindAll(n.ctx, func(m *control.Machine) { m.Confirm(done) })
 }
 
-// afterAcknowledgedMetaEvents calls done once the meta events of all changes that this router has acknowledged are published
-// in the selected realms.
+// afterAcknowledgedMetaEvents calls done once this router has published the meta events for all registry changes that it has
+// acknowledged to other routers. It waits only for the realms that the function realms selects.
 func (n *Node) afterAcknowledgedMetaEvents(realms func(string) bool, done func()) {
 	// Lock to wait for the state machine, which may have acknowledged a registry change but not yet queued its meta events.
 	n.callbacks.add(func() {

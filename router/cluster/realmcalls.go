@@ -19,9 +19,9 @@ func (r *Realm) Call(c *Call) Waiter {
 	return r.node.calls.Call(r.name, c)
 }
 
-// Continue sends a further piece of a progressive call (a CALL with the same request) to its callee on another replica. call
-// is the call's number, as last passed to Caller.Sent. If it returns a Waiter, the caller must wait for it and call Continue
-// again. A piece of a call that is over is dropped.
+// Continue sends a further chunk of a progressive call (a CALL with the same request ID) to its callee on another replica.
+// call is the call's number, as last passed to Caller.Sent. If it returns a Waiter, the caller must wait for it and call
+// Continue again. The chunk is dropped if the call has ended.
 func (r *Realm) Continue(call uint64, c *Call) Waiter {
 	return r.node.calls.Continue(call, c)
 }
@@ -59,8 +59,9 @@ func (r *Realm) Ended(via *backlog.Via, registration, session wamp.ID) {
 }
 
 // CallFailed records for outlier detection that a local callee has failed a call: it did not answer in time, or answered
-// that it is not available. period is h's count of ended ejections when the call was delivered, so that calls from before
-// the callee's last readmission are ignored. The callee may hold its own locks.
+// that it is not available. period is how often the callee had been readmitted after an ejection when the call was
+// delivered. It serves to ignore calls from before the last readmission. CallFailed may be called with the callee's locks
+// held.
 func (r *Realm) CallFailed(h *CalleeHealth, period uint32, registration, session wamp.ID) {
 	r.node.calls.CallFailed(h, period, registration, session)
 }

@@ -54,8 +54,8 @@ func (n *Node) DeclaredAs(key registry.ProcedureKey) registry.ProcedureKey {
 	return n.table.DeclaredAs(key)
 }
 
-// CoveredBy returns the ID of the WampService pattern through which a procedure is declared, and reports whether there is
-// such a pattern.
+// CoveredBy returns the procedure ID of the URI pattern in a WampService from which the given procedure gets its settings,
+// and reports whether there is such a pattern.
 func (r *Realm) CoveredBy(match registry.Match, uri string) (wamp.ID, bool) {
 	key := registry.ProcedureKey{Realm: r.name, Match: match, URI: uri}
 	pattern := r.node.table.DeclaredAs(key)
@@ -160,12 +160,12 @@ func (n *Node) ProceduresOfServices(services []registry.ProcedureKey) map[regist
 	return all
 }
 
-// ElectsServices reports true.
+// ElectsServices reports whether the routers can elect one active instance for a whole WampService. It is always true.
 //
 // Deprecated: Every supported release elects services.
 func (n *Node) ElectsServices() bool { return true }
 
-// ElectsServices reports true.
+// ElectsServices reports whether the routers can elect one active instance for a whole WampService. It is always true.
 //
 // Deprecated: Every supported release elects services.
 func (r *Realm) ElectsServices() bool { return true }

@@ -16,8 +16,9 @@ func (r *Realm) Joined(s *registry.SessionInfo) {
 	r.insert(r.sessionKey(s), sessionDetail(s), insertAtOnce)
 }
 
-// JoinedUncounted announces a session that the other routers need not count against any limit. During a burst of requests,
-// the announcement is batched with this router's next registry change, at most one tickInterval later.
+// JoinedUncounted announces a new session to the other routers, possibly with a delay. It must be used only if no session
+// limit requires them to count the session. During a burst of requests, the announcement is sent with this router's next
+// registry change, at most one tickInterval later.
 func (r *Realm) JoinedUncounted(s *registry.SessionInfo) {
 	r.insert(r.sessionKey(s), sessionDetail(s), (*control.Machine).InsertSession)
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Surplus returns a warning if, in Majority mode, the linked replicas do not fit the size set by SetQuorum: there are too
-// many, or their ordinals are too high. Otherwise it returns "". One extra replica with a higher ordinal is a normal step of
-// scaling, and causes no warning.
+// Surplus returns a warning if, with partitionPolicy Majority, the connected routers do not fit the configured cluster size:
+// there are too many, or their pod ordinals are too high. Otherwise it returns "". One extra router with a higher ordinal is
+// a normal step of scaling, and causes no warning.
 func (n *Node) Surplus() string {
 	size := n.table.Quorum.Load()
 	if size == 0 {

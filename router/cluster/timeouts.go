@@ -42,8 +42,9 @@ func (r *Realm) FinishWithin(match registry.Match, uri string) time.Duration {
 	return declared.Failover.FinishWithin
 }
 
-// DuringHandover returns how a handover treats an open call of the URI called. match and registered identify the
-// registration that received the call.
+// DuringHandover returns the policy for a call that is still open when its callee hands over to a standby. The parameter
+// called is the call's URI. The parameters match and registered are the match policy and URI of the registration that
+// received the call.
 func (r *Realm) DuringHandover(called string, match registry.Match, registered string) callsettings.HandoverPolicy {
 	return r.node.calls.Declared(r.name).DuringHandover(called, callsettings.Name{Match: match, URI: registered})
 }

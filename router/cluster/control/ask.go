@@ -25,7 +25,7 @@ type pendingAsk struct {
 	// notBefore is the earliest time at which the request may be sent or resent.
 	notBefore time.Time
 	sentTo    *registry.Member // the router that was asked to approve it; nil if unsent
-	queued    bool             // true while it waits in the send queue, Machine.unsentAsks
+	queued    bool             // true while the request waits in the send queue
 	// parked is true while the request waits for an older session of the same instance to answer a ping or end.
 	parked bool
 	// closed is true if the session has closed, so that the registration must not be made even if it is approved.
@@ -81,7 +81,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 	}
 	if e, ok := m.OwnRecord(k); ok {
 		if refused := m.registeredAlready(&e, invoke); refused != nil {
-			m.Confirm(func() { done(0, refused) }) // after the answer to the earlier request
+			m.Confirm(func() { done(0, refused) }) // keep the order: answer only after the session's earlier REGISTER
 		} else {
 			m.ConfirmRegistration(k, registrationAnswer(id, done))
 		}
@@ -185,7 +185,8 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 	return false
 }
 
-// closeAsks marks the pending registration requests of a session as closed, oldest first.
+// abandonRegisterRequests marks the pending registration requests of a closed session, oldest first, so that the
+// registrations are not made even if they are approved.
 func (m *Machine) closeAsks(session wamp.ID) {
 	var open []*pendingAsk
 	for _, a := range m.asks {
@@ -293,8 +294,8 @@ func (m *Machine) ownerPeer(owner *registry.Member) *Peer {
 	return nil
 }
 
-// queueAsks requeues the registration requests for which the function which returns true, oldest first. It is used when
-// their answers are lost, or would come from a former owner.
+// requeueRegisterRequests queues the registration requests that satisfy the predicate for resending, oldest first. It is
+// used when their answers are lost, or would come from a router that no longer owns the procedure.
 func (m *Machine) queueAsks(which func(*pendingAsk) bool) {
 	var again []*pendingAsk
 	for _, a := range m.asks {
@@ -345,7 +346,7 @@ func (m *Machine) resumeDependents(a *pendingAsk) {
 	}
 }
 
-// registrationAnswer adapts the done callback of Register for ConfirmRegistration. On success, it passes id to done.
+// registrationAnswer returns a callback that passes its error to done or, if there is none, the registration ID id.
 func registrationAnswer(id wamp.ID, done func(wamp.ID, error)) func(error) {
 	return func(err error) {
 		if err != nil {
@@ -385,7 +386,7 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 		return
 	}
 	_, listed := m.OwnRecord(a.key)
-	if listed && a.key.Procedure().IsService() { // a changed WampService has added the session to its election meanwhile
+	if listed && a.key.Procedure().IsService() { // an edit of the WampService has meanwhile made the session one of its instances
 		m.declineGrant(from, a.key)
 		m.resumeDependents(a)
 		return
@@ -409,7 +410,7 @@ func (m *Machine) declineGrant(to *registry.Member, k registry.RecordKey) {
 	}
 }
 
-// sendAsksNow cancels the backoff of all queued registration requests, so that they are sent in this step.
+// cancelRegisterBackoff makes all queued registration requests due at once.
 func (m *Machine) sendAsksNow() {
 	for _, a := range m.unsentAsks {
 		a.notBefore = time.Time{}

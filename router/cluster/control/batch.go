@@ -45,8 +45,8 @@ const (
 // routers in one message.
 type batch struct {
 	began time.Time
-	// The batch's registration requests have the numbers from firstAsk to lastAsk. openAsks is how many of them are
-	// unanswered.
+	// The batch's registration requests have the numbers from firstRequest to lastRequest. unansweredRequests counts those
+	// that are neither approved nor refused yet.
 	firstAsk, lastAsk uint64
 	openAsks          int
 	// version is the version number of this router's registry records after the batch's latest change.

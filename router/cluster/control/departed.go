@@ -88,8 +88,8 @@ func (m *Machine) AwaitsReturns() bool {
 	return m.election.HasLeftRecords()
 }
 
-// occupied reports whether v contains a callee whose invocation policy restricts a new registration by session. An entry
-// that is kept for a reconnecting instance does not restrict that same instance.
+// hasExistingCallee reports whether v contains a callee whose invocation policy a new REGISTER of session must respect.
+// Ended registrations do not count, unless they are reserved for another instance that is reconnecting.
 func (m *Machine) occupied(v *registry.CalleeList, session wamp.ID) bool {
 	if !v.Guarded {
 		return len(v.Entries) > 0

@@ -7,14 +7,13 @@
 //
 // # Registrations
 //
-// [Machine.Register] queues a registration request, called an ask. At the end of the step it is sent to the procedure's
-// owner, the one router that decides for that procedure (ask.go). The owner applies the rules once for the cluster: the
-// declared policy, the policy of the other callees, and single. Its approval, called a grant, contains the stamp by which
-// the callee is sorted (grant.go). The callee's replica checks that the owner has not been replaced, adds the callee to its
-// own list and sends the change to all members (list.go). The registration is confirmed when every live member has
-// acknowledged that version (confirm.go). The wait is one second for a member that does not acknowledge, and five for a
-// member that is busy with other changes. Requests that arrive together share one change and one ack from each member
-// (batch.go).
+// [Machine.Register] queues a registration request. At the end of the step it is sent to the procedure's owner, the one
+// router that decides for that procedure (register.go). The owner applies the rules once for the cluster: the declared
+// policy, the policy of the other callees, and single. Its approval, called a grant, contains the stamp by which the callee
+// is sorted (grant.go). The callee's replica checks that the owner has not been replaced, adds the callee to its own list
+// and sends the change to all members (list.go). The registration is confirmed when every live member has acknowledged that
+// version (confirm.go). The wait is one second for a member that does not acknowledge, and five for a member that is busy
+// with other changes. Requests that arrive together share one change and one ack from each member (batch.go).
 //
 // Subscriptions, sessions and testaments are records of the same lists. After a gap in the versions, the whole list is
 // fetched (transfer.go). Members tell each other which links they have. When none has had a link to a member for 50 ms,
@@ -28,8 +27,8 @@
 // package election. Each ownership has a higher number, its epoch, than the previous one. A slot claim has three steps
 // (claim.go):
 //
-//  1. Seal. Former owners that are alive stop deciding, and send a marker, called a fence, behind their calls on every link.
-//     When it has been answered, each call that they routed has been delivered or refused.
+//  1. Release. Former owners that are alive stop deciding, and send a marker, called a fence, behind their calls on every
+//     link. When it has been answered, each call that they routed has been delivered or refused.
 //  2. Slot claim. Every live member promises to refuse decisions with a lower epoch. It answers with the last round-robin
 //     positions that it saw and the version of its list.
 //  3. Act. With all answers and all lists, the new owner continues each rotation after the last position that any member
@@ -44,7 +43,7 @@
 // # Splits
 //
 // By default each part of a split cluster continues by itself. When the parts meet again, the owner with the lower
-// epoch steps down, lists are exchanged, and of two callees of a single procedure one is revoked (rivals.go). With the
+// epoch steps down, lists are exchanged, and of two callees of a single procedure one is revoked (conflicts.go). With the
 // partition policy Majority, a member decides only while more than half of the replicas have confirmed its heartbeats
 // within the last 0.8 s. That is its mandate, which released names such as HasLease call a lease. The others replace it
 // when a majority has been without links to it for longer than that (majority.go, registry/lease.go). Package majority
@@ -57,7 +56,7 @@
 //   - Only a replica itself changes the list of its own sessions and their registrations. The others
 //     have versioned copies. A change never applies across a gap (list.go).
 //   - A callee is ordered by its stamp. The owner of the procedure's slot grants it, and it is
-//     larger than every stamp in the list of that procedure (ask.go, grant.go).
+//     larger than every stamp in the list of that procedure (register.go, grant.go).
 //   - A slot has at most one owner in each epoch. The owner acts only after every live member has
 //     promised to refuse lower epochs (claim.go).
 //   - The position of a rotation is the stamp of the last callee. So it survives changes of the list

@@ -28,9 +28,9 @@ const (
 // hasPublicID is set in the encoded policy byte of a record if the registration ID that clients see follows.
 const hasPublicID = 0x80
 
-// ejectedAsUnavailable is the bit that marks a failing callee as one that routers would skip even without
-// outlierDetection.errors. It is encoded in the varint of the ejection's end time, of which routers of 0.8.0 read only the
-// lower 32 bits.
+// ejectedAsUnavailable is the wire flag for a callee that was ejected for timeouts or unavailability, not only for the
+// application errors listed in outlierDetection.errors. It shares a varint with the ejection's end time, of which routers of
+// 0.8.0 read only the lower 32 bits.
 const ejectedAsUnavailable = 1 << 32
 
 var errMalformedList = errors.New("list is cut short or has values that do not exist")

@@ -12,7 +12,7 @@ import (
 // queuedAsk is a registration request that this router is asked to approve. It waits until the router has become the owner
 // of the procedure, or has confirmed that it still is.
 type queuedAsk struct {
-	from *Peer // nil for this member itself
+	from *Peer // the router that sent the request; nil for this router
 	ask  *ask
 }
 
@@ -121,8 +121,9 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 			key.URI, declared.Invoke, invoke, declared.Invoke)}
 	}
 	if key.IsService() && (invoke == registry.RoundRobin || invoke == registry.Random) {
-		// The registry's entries for the service itself remain standbys of each other, although the instances share the
-		// calls. Storing the policy first keeps that true even without the WampService.
+		// The instances of a load-balanced service share its calls, but only one of them is elected to run its background
+		// job. So their entries in the service's internal list get the policy "first", which holds even without the
+		// WampService.
 		invoke = registry.First
 	}
 	stamp := uint64(m.Now.UnixMicro())
@@ -146,8 +147,8 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	return granted(stamp, invoke, pending.publicID)
 }
 
-// policyInUse returns the invocation policy of the callees in v, or else of the approved but unannounced registrations in
-// given. It returns false if none of them restricts a registration by session.
+// policyInUse returns the invocation policy that a new REGISTER of session must match. That is the policy of the callees in
+// v, or else of the approved registrations that are not in v yet. It returns false if there is no policy to match.
 func (m *Machine) policyInUse(v *registry.CalleeList, given []pendingGrant, session wamp.ID) (registry.Policy, bool) {
 	switch {
 	case m.occupied(v, session):
@@ -180,9 +181,10 @@ func (m *Machine) dropAsksFrom(p *Peer) {
 	m.dropGrants(func(_ wamp.ID, g *pendingGrant) bool { return g.to == p.ID })
 }
 
-// dropGrants stops tracking the approved registrations that the function which selects. It is used when their announcements
-// have either arrived or no longer can: the callee's router is gone, its registrations were copied again after a broken
-// link, or the procedure's ownership has changed.
+// dropGrants stops tracking the registrations that this router has approved and that satisfy the predicate. An approval is
+// tracked until the callee's router announces the registration. dropGrants is used when no such announcement is outstanding
+// any more: the callee's router is gone, its registrations were copied again after a broken link, or the procedure's
+// ownership has changed.
 func (m *Machine) dropGrants(which func(wamp.ID, *pendingGrant) bool) {
 	for key, given := range m.pendingGrants {
 		rest := slices.DeleteFunc(given, func(g pendingGrant) bool { return which(key.Hash(), &g) })

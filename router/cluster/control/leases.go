@@ -29,7 +29,7 @@ type Leased struct {
 	Duration time.Duration
 	// Recalled is true if a handover waits for the callee to release the lease.
 	Recalled bool
-	// Exclusive is true if no other callee can become active while the lease lasts, whatever fails.
+	// Exclusive is true if no other callee can become active while the lease lasts, even if routers or the network fail.
 	Exclusive bool
 }
 

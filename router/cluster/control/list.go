@@ -29,8 +29,8 @@ type ownList struct {
 	Flushed uint64
 	add     []registry.Record
 	remove  []registry.RecordKey
-	// urgency says how soon the unsent changes must be sent to the other routers. held is the number of leading entries of
-	// add that are left over from earlier inputs, because they wait to be sent in one batch.
+	// urgency says how soon the unsent changes must be sent to the other routers. delayedAdds counts the records at the
+	// start of the slice add that were already delayed for batching before the state machine's current input.
 	urgency urgency
 	held    int
 }
@@ -125,8 +125,9 @@ func (m *Machine) OwnRecord(k registry.RecordKey) (registry.Record, bool) {
 // registrations.
 const fewRegistrations = 16
 
-// ownKeys returns the keys of a local session's registrations, and if all is true also of its subscriptions and testaments,
-// sorted by CompareKeys. If there are more than MaxStepSize, it returns an unsorted part, and more is true.
+// ownKeys returns the keys of a local session's registrations, sorted by CompareKeys. If the parameter all is true, it
+// includes the subscriptions and testaments. If the session has more than MaxStepSize keys, it returns an unsorted subset
+// and true.
 func (m *Machine) ownKeys(session wamp.ID, all bool) (keys []registry.RecordKey, more bool) {
 	of := m.Own.sessions[session]
 	if of == nil {

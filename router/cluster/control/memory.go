@@ -5,11 +5,11 @@ import "github.com/wamp-operator/wamp-operator/router/cluster/registry"
 // The memory that registry entries use on every replica, in bytes and excluding their URIs. TestCountedMemoryIsTheLiveHeap
 // compares the sums with the heap.
 const (
-	procedureSize = 440 // the procedure, its list, its name and its ids
+	procedureSize = 440 // a procedure with its callee list, name and IDs
 	calleeSize    = 70
 	topicSize     = 290
-	patternSize   = 120 // in addition to procedureSize or topicSize
-	recordSize    = 250 // a subscription or testament in a list
+	patternSize   = 120 // extra bytes for a procedure or topic that is a URI pattern
+	recordSize    = 250 // one subscription or testament
 	ownRecordSize = 100 // extra bytes for indexing a local record by its session
 	rotationSize  = 200
 )
@@ -21,8 +21,8 @@ func (m *Machine) countMemory(realm string, bytes int) {
 	}
 }
 
-// sizeOfRecord returns the bytes to account for a record of the member who. It returns 0 for sessions, which are limited by
-// their number instead.
+// sizeOfRecord returns the bytes that the registry record e counts against its realm's memory. The parameter who is the
+// record's router. It returns 0 for sessions, which are limited by their number instead.
 func (m *Machine) sizeOfRecord(who *registry.Member, e *registry.Record) int {
 	size := 0
 	switch e.Key.Kind {
@@ -39,7 +39,8 @@ func (m *Machine) sizeOfRecord(who *registry.Member, e *registry.Record) int {
 	return recordSize + len(e.Key.URI) + size
 }
 
-// sizeOfName returns the bytes to account for the procedure or topic of k, excluding its records.
+// sizeOfName returns the bytes that the procedure or topic of k counts against its realm's memory, excluding its
+// registrations or subscriptions.
 func sizeOfName(k *registry.RecordKey) int {
 	size := topicSize
 	if k.Kind == registry.RegistrationRecord {

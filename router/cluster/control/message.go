@@ -113,8 +113,8 @@ type seal struct {
 	Slots registry.SlotSet
 }
 
-// sealed confirms that the sender has given up the requested hash slots of procedures, and that all round-robin calls that
-// it routed for them have arrived. Turns holds its last round-robin positions.
+// slotReleaseReply confirms that the sender has given up the requested hash slots of procedures, and that all round-robin
+// calls that it routed for them have arrived. RotationPositions holds its last round-robin positions.
 type sealed struct {
 	_     struct{} `cbor:",toarray"`
 	Claim uint64
@@ -139,10 +139,10 @@ type claim struct {
 	Slots registry.SlotSet
 }
 
-// promise accepts the receiver as the new owner of the hash slots that it has requested, except for those in Refused. A slot
-// is usually refused because the sender has accepted an equally new or newer owner. Version is the version of the sender's
-// registry records, which include all registrations that earlier owners approved. Turns holds the last round-robin positions
-// that the sender has seen.
+// slotClaimReply accepts the receiver as the new owner of the hash slots that it has requested, except for those in Refused.
+// A slot is usually refused because the sender has accepted an equally new or newer owner. Version is the version of the
+// sender's registry records, which include all registrations that earlier owners approved. RotationPositions holds the last
+// round-robin positions that the sender has seen.
 type promise struct {
 	_       struct{} `cbor:",toarray"`
 	Claim   uint64
@@ -164,7 +164,7 @@ type Owned struct {
 	Slots []ownership
 }
 
-// ask is a message that asks the router that owns a procedure to approve a registration.
+// registerRequest asks the router that owns a procedure to approve a registration.
 type ask struct {
 	_      struct{} `cbor:",toarray"`
 	Ask    uint64

@@ -50,8 +50,8 @@ func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 	return nil
 }
 
-// choosePublicID returns the registration ID that clients see for a new callee: the ID of the procedure's other callees in
-// v, or of the approved registrations in given, or else a random ID.
+// choosePublicID returns the registration ID that clients see for a new callee. It reuses the ID of the procedure's callees
+// in v, or of the approved registrations that are not in v yet. Otherwise the ID is random.
 func (m *Machine) choosePublicID(v *registry.CalleeList, given []pendingGrant) wamp.ID {
 	if oldest := v.Find(func(e *registry.Entry) bool { return !e.Left() }); oldest != nil {
 		return oldest.PublicID
@@ -62,8 +62,8 @@ func (m *Machine) choosePublicID(v *registry.CalleeList, given []pendingGrant) w
 	return wamp.ID(m.random(int64(wamp.MaxID))) + 1
 }
 
-// granted returns a successful answer to a registration request. The public ID is encoded in Text, since older members would
-// reject an additional field.
+// newApproval returns a successful answer to a registration request. The registration ID for clients, publicID, is encoded
+// in the field Text, since older routers would reject an additional field.
 func granted(stamp uint64, invoke registry.Policy, publicID wamp.ID) *grant {
 	return &grant{Stamp: stamp, Invoke: invoke, Text: strconv.FormatUint(uint64(publicID), 10)}
 }
@@ -74,14 +74,16 @@ func (g *grant) publicID() wamp.ID {
 	return wamp.ID(id)
 }
 
-// updateCallees adds the callee add to p, or removes the callees that drop selects. e is the record that causes the change.
+// updateCallees changes the callee list of p: it inserts the entry passed as add, or removes the entries for which drop
+// returns true. e is the registration that causes the change.
 func (m *Machine) updateCallees(p *registry.Procedure, e *registry.Record, add *registry.Entry, drop func(*registry.Entry) bool) {
 	before := p.PublicID()
 	m.Table.UpdateCallees(p, add, drop)
 	m.noteListChange(p, e, before)
 }
 
-// replaceCallee replaces a callee of p with changed. e is the record that causes the change.
+// replaceCallee replaces a callee's entry in the list of p with the changed entry. e is the registration that causes the
+// change.
 func (m *Machine) replaceCallee(p *registry.Procedure, e *registry.Record, changed *registry.Entry) {
 	before := p.PublicID()
 	m.Table.ReplaceCallee(p, changed)

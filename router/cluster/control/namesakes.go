@@ -11,12 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Namesakes are sessions with the same instance name and principal. When a session registers a procedure that a namesake has
-// registered, the namesake is either a dead connection that a proxy keeps open, or another process of the same pod. So the
-// new session's router has the namesake pinged. While the ping is unanswered, the namesake's router sets a level of
-// suspicion in package liveness: calls avoid the namesake, but its session is closed only if it blocks the new session. That
-// router sees in its registry which procedures both sessions have registered. A refused REGISTER with the policy single
-// leaves no record, so the ping request reports it.
+// A session may register a procedure that an older session with the same instance name and principal has registered. The
+// older session is then either a dead connection that a proxy keeps open, or another process of the same pod. So the new
+// session's router has it pinged. While the ping is unanswered, calls avoid the older session, but its router closes it only
+// if it blocks the new session (see package liveness). That router sees in its registry which procedures both sessions have
+// registered. A refused REGISTER with the policy single leaves no record, so the ping request reports it.
 
 const (
 	// namesakeWait is how long a REGISTER with the policy single waits for an unresponsive older session of the same
@@ -54,7 +53,7 @@ func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 	}
 }
 
-// namesakesOf returns the other sessions of the same instance.
+// otherSessionsOfInstance returns the other sessions with the same instance name and principal as session.
 func (m *Machine) namesakesOf(session wamp.ID) []wamp.ID {
 	info, ok := m.Table.Sessions.Get(session)
 	if !ok {
@@ -115,7 +114,7 @@ func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bo
 	if p.unansweredSince.IsZero() {
 		return false
 	}
-	// Removing thousands of registrations takes many steps, which can outlast namesakeWait.
+	// Thousands of registrations are removed in many batches, which can take longer than a REGISTER normally waits.
 	beingRemoved := m.Now.Sub(p.unregisteredAt) < minNamesakeWait
 	return beingRemoved || m.Now.Sub(p.unansweredSince) < namesakeWait || m.Now.Sub(askedAt) < minNamesakeWait
 }
@@ -137,8 +136,8 @@ func (p *ping) clearSuspicion() {
 	}
 }
 
-// suspicionOf returns how to treat a local session while its ping is unanswered. refusesNamesake is true if it blocks a
-// REGISTER by another session of the same instance.
+// suspicionOf returns whether to avoid or close a local session while its ping is unanswered. blocksNewSession is true if it
+// blocks a REGISTER by another session of the same instance.
 func (m *Machine) suspicionOf(session wamp.ID, refusesNamesake bool) liveness.Doubt {
 	namesakes := m.namesakesOf(session)
 	leased, holdsCalls := m.election.LeasesOf(session)

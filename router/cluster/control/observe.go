@@ -14,7 +14,8 @@ import (
 // maxActiveChanges is how many changes of its active callee are kept for a procedure.
 const maxActiveChanges = 8
 
-// Activation describes the active callee of a procedure. Stamp is 0 if there is none.
+// Activation describes the active callee of a procedure. Stamp is the sequence number of its registration, or 0 if no callee
+// is active.
 type Activation struct {
 	registry.CalleeName
 	Stamp, Term uint64
@@ -70,7 +71,7 @@ func (w *watch) noteRemoval(e *registry.Entry) {
 	}
 }
 
-// causeOf infers why next, which may be nil, replaces the last active callee.
+// causeOf infers why the last active callee was replaced. The parameter next is the new active callee, or nil.
 func (o *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) standing.Cause {
 	last := v.Find(func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp })
 	if last == nil {
@@ -88,8 +89,8 @@ func (o *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) st
 	return standing.Recovered
 }
 
-// observe records and announces any change of the active callee in v. It returns false if the change is not confirmed yet,
-// so that it must be checked again later.
+// observeActiveCallee records and announces any change of the active callee in v. It returns false if it must be called
+// again later, because the change may be only apparent, as when other routers still reach the old callee's router.
 func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 	var now Activation
 	e := v.Active()
@@ -169,7 +170,8 @@ func (m *Machine) announce(w *watch, e *registry.Entry, now Activation) {
 	m.emit(event)
 }
 
-// Announcement releases the calls to a new active callee once its MetaEvent has been published.
+// Announcement is a handle for reporting that the meta event about a new active callee has been published. Calls to that
+// callee wait until then.
 type Announcement struct{ published func() }
 
 // Published must be called, without the lock of the machine, when the event has been written to its subscribers.

@@ -11,9 +11,9 @@ import (
 // in Machine.Pending, where they would hold up other requests. It is limited because each tick visits all requests.
 const maxParked = 16 << 10
 
-// parkedAsks holds the registration requests that wait for an unresponsive older session of the same instance (a namesake).
+// blockedRegistrations holds the registration requests that wait for an unresponsive older session of the same instance.
 // They cause no work for any router, so they do not count against the limit of pending requests. A session's requests that
-// wait for the same namesake form a queue, of which only the first is checked.
+// wait for the same older session form a queue, of which only the first is checked.
 type parkedAsks struct {
 	queues []*parkedQueue // in creation order, so that simulations are reproducible
 	byKey  map[parkedKey]*parkedQueue
@@ -25,7 +25,7 @@ type parkedKey struct{ session, namesake wamp.ID }
 
 type parkedQueue struct {
 	key  parkedKey
-	asks []*pendingAsk // an entry whose parked flag is false has ended
+	asks []*pendingAsk // includes ended requests, whose awaitsOlderSession is false
 }
 
 func (p *parkedAsks) add(a *pendingAsk, namesake wamp.ID) {

@@ -14,7 +14,7 @@ import (
 
 // A callee's router pings the callee when another router requests it, and answers when the callee has sent anything. A
 // planned handover needs a recent answer from the successor. An active callee whose lease expires is pinged too, and its
-// session is closed if it stays silent. namesakes.go pings the older sessions of an instance.
+// session is closed if it stays silent. oldersessions.go pings the older sessions of an instance.
 
 const (
 	// pongValidity is how long the answer to a ping proves that a callee is alive. The ping is repeated after half of that
@@ -78,7 +78,7 @@ type pingHistory struct {
 // ping is an unanswered ping of a local session.
 type ping struct {
 	callee contract.Pingable
-	askers []*Peer // the members to answer; a nil entry is this member
+	askers []*Peer // the routers that wait for the result; a nil entry is this router
 	// dropAt is when the session ends unless it has answered, or zero.
 	dropAt time.Time
 	// blocksRegister is true if any request for this ping said that the session blocks a REGISTER by another session of its
@@ -185,9 +185,8 @@ func (m *Machine) ping(session wamp.ID) *ping {
 	return pings[session]
 }
 
-// onPong is called when a local session has answered its ping, or with pinged false if it cannot be pinged. An unpingable
-// session is assumed to be alive, unless its lease has expired: then it has stopped sending the renewals that it sent
-// before.
+// onPong is called when a local session has answered its ping. It is also called, with pinged set to false, if the session
+// cannot be pinged. Such a session is assumed to be alive, unless it has let its lease expire.
 func (m *Machine) onPong(session wamp.ID, pinged bool) {
 	defer m.EndStep()
 	answered := m.failover.liveness.pings[session]

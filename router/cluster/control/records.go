@@ -31,8 +31,8 @@ func parseSession(who *registry.Member, e *registry.Record) (*registry.Session, 
 	}}, nil
 }
 
-// addRecord adds e, a session, registration or subscription at the router who, to the routing table, and emits its meta
-// events. For a testament it only accounts for the memory.
+// addRecord adds the session, registration or subscription e to the routing table, and emits its meta events. For a
+// testament it only accounts for the memory. The parameter who is the router of e's session.
 func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry.CalleeHandle) {
 	m.countMemory(e.Key.Realm, m.sizeOfRecord(who, e))
 	switch e.Key.Kind {
@@ -127,8 +127,8 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	}
 }
 
-// removeRecord removes the registry record e of the router who from the routing table, and emits its meta events. lost is
-// true if that router is gone, in which case a testament is published.
+// removeRecord removes the registry record e from the routing table, and emits its meta events. The parameter who is the
+// router of e's session. lost is true if that router is gone, in which case a testament is published.
 func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bool) {
 	m.countMemory(e.Key.Realm, -m.sizeOfRecord(who, e))
 	switch e.Key.Kind {

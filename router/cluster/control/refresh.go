@@ -15,13 +15,13 @@ import (
 // answered a probe message.
 type pendingRefresh struct {
 	probe   uint64
-	missing map[*Peer]uint64 // maps each peer that has not answered to the number of its link
+	missing map[*Peer]uint64 // maps each peer that has not answered to its connection count, which reveals a reconnect
 	since   time.Time
 	then    []func()
 }
 
-// Refresh calls the function then, with the Machine locked, once this router has received all registry changes that the
-// other routers have confirmed to their clients so far. It waits at most a second for a router that does not answer.
+// Refresh runs the callback, with the Machine locked, once this router has received all registry changes that the other
+// routers have confirmed to their clients so far. It waits at most a second for a router that does not answer.
 func (m *Machine) Refresh(then func()) { m.nextRefreshCallbacks = append(m.nextRefreshCallbacks, then) }
 
 // advanceRefresh runs the callbacks that wait for the other routers' latest registry changes, once all routers have answered
@@ -67,9 +67,9 @@ func (m *Machine) onRefreshProbed(p *Peer, probe uint64) {
 	p.answeredProbe = max(p.answeredProbe, probe)
 }
 
-// mayHaveEnded reports whether a procedure has registered or approved callees at other routers, whose sessions may have
-// ended without this router knowing yet. It ignores the callees registered at the router asking, which are known to be
-// current.
+// mayHaveStaleCallees reports whether a procedure has registered or approved callees at other routers, whose sessions may
+// have ended without this router knowing yet. The parameter asking is the router that requests a new registration. Its
+// registered callees are ignored, since they are known to be current.
 func (m *Machine) mayHaveEnded(key registry.ProcedureKey, asking *Peer) bool {
 	if slices.ContainsFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to != m.Self.ID }) {
 		return true

@@ -171,7 +171,7 @@ func (m *Machine) dropDeferred(session wamp.ID) {
 	m.failover.deferred = slices.DeleteFunc(m.failover.deferred, ofSession)
 }
 
-// ElectsServices reports true.
+// ElectsServices reports whether the routers can elect one active instance for a whole WampService. It is always true.
 //
 // Deprecated: Every supported release elects services.
 func (m *Machine) ElectsServices() bool { return true }

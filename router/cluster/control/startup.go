@@ -14,8 +14,8 @@ type Startup struct {
 	AwaitsDeclarations bool
 
 	seenStarting map[member.ID]bool
-	// since is when this replica last discovered another starting replica. contacts is how many connections to the routers'
-	// load-balanced addresses had succeeded by then.
+	// since is when this replica last discovered another starting replica. successfulConnections is how many connections to
+	// the routers' load-balanced addresses had succeeded by then.
 	since    time.Time
 	contacts int
 }

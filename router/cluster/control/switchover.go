@@ -29,7 +29,7 @@ type Switched struct {
 	Procedures []string
 }
 
-// switchoverAsk passes a Switchover to the replica of the active callee.
+// switchoverStart asks the active callee's router to perform a switchover.
 type switchoverAsk struct {
 	Number  uint64
 	Request Switchover

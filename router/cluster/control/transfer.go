@@ -73,8 +73,9 @@ type comparison struct {
 	stale   []registry.RecordKey            // keys in the local copy that the received list lacks
 }
 
-// Compare finds the registrations of who that are in t but missing from f, so that they can be removed. It may be called
-// without the machine's lock, by the goroutine that reads the member's messages.
+// Compare finds the sending router's registrations that are in the table t but missing from its full list f, so that they
+// can be removed. The parameter who is that router. Compare may be called without the Machine's lock, by the goroutine that
+// reads that router's messages.
 func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
 	f.comparison = &comparison{others: map[registry.RecordKey]struct{}{}}
 	old := map[registry.RecordKey]struct{}{}

@@ -5,11 +5,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Calls avoid a member as soon as its link fails. That alone is no failover: the fault may be in that link, or in this
-// replica, which may be stopping or cut off. So a change of the active callee is reported only once it is confirmed.
+// Calls avoid a router as soon as the link to it fails. That alone is no failover: the fault may be in that link, or in this
+// router, which may be stopping or cut off. So a change of the active callee is reported only once the other routers have
+// lost the old callee's router too, or a successor has been elected.
 
-// unconfirmed reports whether the change from the reported active callee to next, which may be nil, may exist
-// only in the view of this replica.
+// isActiveChangeUnconfirmed reports whether a change of the active callee may be only apparent, for example because this
+// router alone has lost its link to the old callee's router. The parameter next is the new active callee, or nil.
 func (m *Machine) unconfirmed(w *watch, v *registry.CalleeList, next *registry.Entry) bool {
 	switch {
 	case v.Open():
@@ -19,7 +20,7 @@ func (m *Machine) unconfirmed(w *watch, v *registry.CalleeList, next *registry.E
 			ahead := next == nil || e.Stamp == w.current.Stamp || (e.Stamp < next.Stamp) != (v.Invoke == registry.Last)
 			return ahead && m.lossUnconfirmed(e.Member)
 		}) != nil
-	case next != nil: // next's router has made it active
+	case next != nil: // the new callee was elected, so the change is certain
 		return false
 	}
 	e := v.Find(func(e *registry.Entry) bool { return e.Stamp == w.current.Stamp })
@@ -33,7 +34,8 @@ func (m *Machine) unconfirmed(w *watch, v *registry.CalleeList, next *registry.E
 	return w.current.Term == 0 && e.Standing().Phase != standing.HandedOver && m.Table.HasLease(m.Now)
 }
 
-// lossUnconfirmed reports whether this router cannot reach who, but the other members have not confirmed the loss.
+// lossUnconfirmed reports whether this router cannot reach the given router, but the other routers have not confirmed the
+// loss.
 func (m *Machine) lossUnconfirmed(who *registry.Member) bool {
 	if who.Up.Load() {
 		return false

@@ -11,7 +11,7 @@ import (
 
 // watch tracks the active callee of one procedure, so that changes can be reported.
 type watch struct {
-	id       wamp.ID // the procedure's local ID, reserved while the watch exists
+	id       wamp.ID // the procedure's local ID, reserved while the procedure is tracked
 	publicID wamp.ID // the procedure's latest registration ID for clients
 	key      registry.ProcedureKey
 	// announced is the latest election term for which the meta event about a local active callee has been published to the
@@ -49,8 +49,8 @@ func (m *Machine) scheduleAllActiveChecks() {
 	}
 }
 
-// reportActiveChanges reports each change of an active callee among the procedures that were marked as changed. It stops
-// tracking a procedure if its active callee can be derived from its callee list or its service.
+// reportActiveChanges checks the procedures that were marked as changed, and reports each change of an active callee. It
+// stops tracking the procedures that do not need it, such as those that have only ever had one callee.
 func (m *Machine) reportActiveChanges() {
 	f := &m.failover
 	for _, key := range m.election.Out.Settled {
@@ -77,8 +77,10 @@ func (m *Machine) reportActiveChanges() {
 	}
 }
 
-// observeWatch reports any change of the active callee of the procedure that w tracks. It deletes w if the active callee
-// follows from the callee list or from the procedure's service. It returns false if a change is not confirmed yet.
+// updateTracker reports any change of the active callee of the procedure that w tracks. It deletes w if tracking is
+// unnecessary, as for an undeclared procedure that has only ever had one callee, or a procedure whose service is tracked
+// instead. It returns false if it must be called again later, because the change may be only apparent, as when other routers
+// still reach the old callee's router.
 func (m *Machine) observeWatch(w *watch) bool {
 	v := registry.NoCallees
 	p, ok := m.Table.Procedures.Get(w.id)
@@ -89,8 +91,7 @@ func (m *Machine) observeWatch(w *watch) bool {
 	if !m.observe(w, v) {
 		return false
 	}
-	// Most procedures have only ever had one callee. They need no watch, since their active callee follows from the callee
-	// list.
+	// Most procedures have only ever had one callee. That callee is the active one, so they need no tracking.
 	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(standing.Registered)
 	if plain && !v.Guarded && !m.declaresActive(w.key) || m.decidedByService(w.key, v) {
 		delete(m.failover.watches, w.id)
@@ -99,10 +100,10 @@ func (m *Machine) observeWatch(w *watch) bool {
 	return true
 }
 
-// decidedByService reports whether the election of a procedure's service decides for all of its callees, so that its active
-// callee need not be tracked separately.
+// decidedByService reports whether all callees of a procedure belong to one WampService. That service's active instance is
+// then the active callee, so the procedure need not be tracked separately.
 func (m *Machine) decidedByService(key registry.ProcedureKey, v *registry.CalleeList) bool {
-	if len(v.Entries) == 0 { // a pattern can match ever more procedures, so stop tracking them
+	if len(v.Entries) == 0 { // stop tracking, or the procedures that match a service's URI pattern could pile up
 		d := m.Table.Declaration(key)
 		return d != nil && d.Service != "" && !key.IsService()
 	}

@@ -85,7 +85,7 @@ type Skip struct {
 	skipUnreachable bool      // skip callees whose host does not respond
 	allowLeft       bool      // allow callees that are reconnecting
 
-	busyCallees *busyCalleeSet // Busy and Limited as a set; built by passedOver
+	busyCallees *busyCalleeSet // the callees in Busy and Limited as a set, built on demand
 }
 
 // allows reports whether the callee may get the call.

@@ -30,7 +30,8 @@ type Declaration struct {
 	Outliers *OutlierDetection
 	// Pool holds the settings for handling overload and failing workers.
 	Pool callsettings.Pool
-	// KeyWaits is true if a call waits for the callee that its key selects when that callee is at its concurrency limit.
+	// KeyWaits applies if calls are routed by a key, such as an argument. If it is true, a call waits for its key's callee
+	// while that callee is at its concurrency limit, instead of going to another callee.
 	KeyWaits bool
 	// Failover holds spec.failover, or is nil if that is not set.
 	Failover *Failover
@@ -44,8 +45,9 @@ type Declaration struct {
 	Covers *Declaration
 	// Refined is true if the procedure belongs to a service and also has its own WampProcedure.
 	Refined bool
-	// ForCalls holds the per-call settings, such as the timeout, with the defaults of a WampService and the overrides of its
-	// entries still unmerged. If it is the zero value, the merged settings in the other fields apply.
+	// ForCalls holds the per-call settings, such as the timeout, in layers: a WampService's defaults, and the overrides for
+	// the URIs that it lists. They are merged for each called URI. If ForCalls is the zero value, fields such as Timeout and
+	// Hold apply instead.
 	ForCalls callsettings.Declaration
 }
 

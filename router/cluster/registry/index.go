@@ -36,7 +36,8 @@ type listIndex struct {
 // sessionIndex maps a local session to its entries in a callee list.
 type sessionIndex map[wamp.ID][]*Entry
 
-// buildIndex creates the index of a new list if the list is long. The spare capacity of the entries moves to the index.
+// buildIndex creates the search index of a new callee list, if the list is long. The index takes over the unused capacity of
+// v.Entries, so that the next version of the list can append a callee without copying.
 func (v *CalleeList) buildIndex() {
 	if len(v.Entries) <= shortList {
 		return
@@ -116,7 +117,7 @@ func (l *lookup[K]) get(v *CalleeList, key K, keyOf func(*Entry) K) ([]*Entry, b
 	return callees[key], true
 }
 
-// FindSession returns the callee with the given session at the router at, or nil.
+// FindSession returns the callee with the given router and session, or nil.
 func (v *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
 	if index := v.index.Load(); index != nil {
 		return index.ofSession.find(v.Entries, at, session)
@@ -260,7 +261,7 @@ func (v *CalleeList) withStamp(stamp uint64) []Entry {
 	return v.Entries[first:end]
 }
 
-// FindAt returns the callee with the registration sequence number stamp at the router at, or nil. The number alone is not
+// FindAt returns the given router's callee whose registration has the sequence number stamp, or nil. The number alone is not
 // unique, because both sides of a network partition can assign it.
 func (v *CalleeList) FindAt(at *Member, stamp uint64) *Entry {
 	i, _ := slices.BinarySearchFunc(v.Entries, stamp, func(e Entry, stamp uint64) int { return cmp.Compare(e.Stamp, stamp) })

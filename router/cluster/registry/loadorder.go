@@ -92,8 +92,8 @@ func (o *LoadOrder) pick(v *CalleeList, start int, s *Skip) *Entry {
 	}
 }
 
-// firstFrom returns the first callee at or after from, in the order of load, that s allows and whose cached load is below
-// its limit.
+// firstFrom searches the callees in the order of load, starting at the given element. It returns the first callee that s
+// allows and whose cached load is below its concurrency limit.
 func (o *LoadOrder) firstFrom(from rankedCallee, s *Skip) (first rankedCallee, found bool) {
 	o.sorted.AscendGreaterOrEqual(from, func(c rankedCallee) bool {
 		switch {

@@ -32,7 +32,8 @@ type names struct {
 	heldPeak shrink.Peak
 	// displaced maps a hash to the names that got another id because of a collision, and to their ids.
 	displaced map[wamp.ID]map[ProcedureKey]wamp.ID
-	// anyDisplaced is true if displaced has entries. While it is false, calls look up ids without the mutex.
+	// hasCollisions is true if any procedure has an id other than the hash of its name. While it is false, calls look up ids
+	// without the mutex.
 	anyDisplaced atomic.Bool
 	// attempts counts the alternative ids that were tried after collisions, and seeds the next one.
 	attempts uint64
@@ -46,8 +47,8 @@ type heldName struct {
 // Hash returns the hash of the key. Different keys can have the same hash.
 func (k ProcedureKey) Hash() wamp.ID { return RegistrationID(k.Realm, k.Match, k.URI) }
 
-// Hold returns the local id of key, and increments its reference count. No other key gets that id until each Hold is matched
-// by a Release. The table retains the key's strings.
+// Hold reserves a router-local id for the procedure key, increments its reference count, and returns the id. No other key
+// gets that id until each Hold is matched by a Release. The table retains the key's strings.
 func (t *Table) Hold(key ProcedureKey) wamp.ID {
 	n := &t.names
 	hash := key.Hash()
@@ -89,7 +90,8 @@ func (t *Table) Release(id wamp.ID) {
 	n.anyDisplaced.Store(len(n.displaced) > 0)
 }
 
-// IDOf returns the local id of key. If no Hold has reserved one, it returns an id that no other key currently uses.
+// IDOf returns the router-local id of the procedure key. If none is reserved (see [Table.Hold]), it returns an id that no
+// other key currently uses.
 func (t *Table) IDOf(key ProcedureKey) wamp.ID {
 	hash := key.Hash()
 	if p, ok := t.Procedures.Get(hash); ok && p.Key == key {
@@ -100,8 +102,9 @@ func (t *Table) IDOf(key ProcedureKey) wamp.ID {
 	return t.names.find(key, hash)
 }
 
-// LikelyID returns the local id of key for routing a call, usually without taking a lock. If no Hold has reserved an id for
-// key, it may return the id of another key. So the caller must check the key of any entry that it finds under the id.
+// LikelyID returns the router-local id of the procedure key for routing a call, usually without taking a lock. If no id is
+// reserved for key, a hash collision can make it return the id of another key. So the caller must check the key of any entry
+// that it finds under the id.
 func (t *Table) LikelyID(key ProcedureKey) wamp.ID {
 	if t.names.anyDisplaced.Load() {
 		return t.IDOf(key)
@@ -131,7 +134,7 @@ func (t *Table) IDsWithHash(hash wamp.ID) []wamp.ID {
 	return ids
 }
 
-// HeldNames returns the number of keys for which Hold has reserved a local id.
+// HeldNames returns the number of procedure names for which this router has reserved an id.
 func (t *Table) HeldNames() int {
 	t.names.mu.RLock()
 	defer t.names.mu.RUnlock()

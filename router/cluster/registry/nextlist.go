@@ -11,8 +11,8 @@ import "slices"
 // spareShare sets the spare capacity that a long list gets when it grows: 1/spareShare of its length.
 const spareShare = 4
 
-// with returns a new list with the callee add, and without the callees for which drop returns true. Both add and drop may be
-// nil.
+// withChanges returns a new list that includes the entry passed as add, and omits the callees for which drop returns true.
+// Both add and drop may be nil.
 func (v *CalleeList) with(add *Entry, drop func(*Entry) bool, declared *Declaration) *CalleeList {
 	var next *CalleeList
 	if add != nil && drop == nil {
@@ -25,8 +25,8 @@ func (v *CalleeList) with(add *Entry, drop func(*Entry) bool, declared *Declarat
 	return next
 }
 
-// adding returns a new list with the callee add, and reuses v's backing array if possible. The caller must call derive on
-// the result.
+// withAdded returns a new list that includes the given callee, and reuses v's backing array if possible. The caller must
+// call computeDerivedFields on the result.
 func (v *CalleeList) adding(add *Entry) *CalleeList {
 	index := v.index.Load()
 	if index == nil {
@@ -47,14 +47,14 @@ func (v *CalleeList) adding(add *Entry) *CalleeList {
 	return next
 }
 
-// extends reports whether v was made by appending one callee to before, in the same backing array.
+// extends reports whether v was made by appending one callee to the given earlier list, in the same backing array.
 func (v *CalleeList) extends(before *CalleeList) bool {
 	n := len(before.Entries)
 	return n > 0 && len(v.Entries) == n+1 && &v.Entries[0] == &before.Entries[0]
 }
 
-// copying returns a copy of v with the callee add, without the callees for which drop returns true, and with capacity for
-// spare more. The caller must call derive on the result.
+// copyWithChanges returns a copy of v that includes the entry passed as add, and omits the callees for which drop returns
+// true. spare is the extra capacity to allocate. The caller must call computeDerivedFields on the result.
 func (v *CalleeList) copying(add *Entry, drop func(*Entry) bool, spare int) *CalleeList {
 	size := len(v.Entries) + spare
 	if add != nil {
@@ -77,8 +77,8 @@ func (v *CalleeList) copying(add *Entry, drop func(*Entry) bool, spare int) *Cal
 	return next
 }
 
-// replacing returns a copy of v in which changed replaces the callee of the same session. Both must have the same Stamp, by
-// which the list is sorted.
+// withReplaced returns a copy of v in which the changed entry replaces the entry of the same session. Both must have the
+// same Stamp, by which the list is sorted.
 func (v *CalleeList) replacing(changed *Entry, declared *Declaration) *CalleeList {
 	next := newCalleeList(len(v.Entries))
 	next.Entries = append(next.Entries, v.Entries...)

@@ -17,7 +17,7 @@ import (
 // registered.
 func (p *Procedure) PublicID() wamp.ID { return wamp.ID(p.publicID.Load()) }
 
-// PublicIDOf returns the public registration id that was assigned to the callee e.
+// PublicIDOf returns the registration id that was assigned to the callee e for clients to see.
 func (p *Procedure) PublicIDOf(e *Entry) wamp.ID {
 	if e.PublicID == 0 {
 		return p.ID
@@ -25,8 +25,8 @@ func (p *Procedure) PublicIDOf(e *Entry) wamp.ID {
 	return e.PublicID
 }
 
-// FindPublic returns the procedure with the given public id. It also accepts the hash of the name, which is the public id if
-// the cluster had a router of release 0.3.0 when the procedure was first registered.
+// FindPublic returns the procedure with the given client-visible registration id. It also accepts the hash of the
+// procedure's name, which clients see if the cluster had a router of release 0.3.0 when the procedure was first registered.
 func (t *Table) FindPublic(id wamp.ID) (*Procedure, bool) {
 	if p, ok := t.byPublicID.Get(id); ok {
 		return p, true
@@ -35,7 +35,7 @@ func (t *Table) FindPublic(id wamp.ID) (*Procedure, bool) {
 }
 
 // indexPublicIDs updates the index from client-visible registration ids to procedures, when the callee list of p is about to
-// change from before to after.
+// be replaced. The parameters before and after are the old and the new list.
 func (t *Table) indexPublicIDs(p *Procedure, before, after *CalleeList) {
 	old := before.publicIDs(make([]wamp.ID, 0, 2))
 	current := after.publicIDs(make([]wamp.ID, 0, 2))
@@ -51,7 +51,7 @@ func (t *Table) indexPublicIDs(p *Procedure, before, after *CalleeList) {
 	}
 }
 
-// updatePublicID sets the registration id that clients see for p from after, its next callee list.
+// updatePublicID sets the registration id that clients see for p, given its next callee list.
 func (p *Procedure) updatePublicID(after *CalleeList) {
 	if oldest := after.Find(func(e *Entry) bool { return !e.Left() }); oldest != nil {
 		p.publicID.Store(uint64(p.PublicIDOf(oldest)))

@@ -102,19 +102,19 @@ func (p *Procedure) Record(e *Entry) Record {
 	}
 }
 
-// Registrations returns the registrations at the router who, in no order. It may be called while package control changes the
-// table.
+// Registrations returns the registrations at the given router, in no order. It may be called while package control changes
+// the table.
 func (t *Table) Registrations(who *Member) []Record {
 	return collect(t, who, (*Procedure).Record)
 }
 
-// RegistrationKeys returns the keys of the registrations at the router who. The keys of one procedure are adjacent.
+// RegistrationKeys returns the keys of the registrations at the given router. The keys of one procedure are adjacent.
 func (t *Table) RegistrationKeys(who *Member) []RecordKey {
 	return collect(t, who, func(p *Procedure, e *Entry) RecordKey { return p.Record(e).Key })
 }
 
-// collect returns the result of describe for each callee of the member who. It allocates the result once, since it can be
-// megabytes large.
+// mapCalleesOfMember calls describe for each callee at the given router, and returns the results. It allocates the slice
+// once, since it can be megabytes large.
 func collect[T any](t *Table, who *Member, describe func(*Procedure, *Entry) T) []T {
 	type callee struct {
 		of    *Procedure

@@ -61,7 +61,7 @@ func (t *Table) election(key ProcedureKey) *election {
 	return found.(*election)
 }
 
-// forgetIfUnused removes an election that nothing refers to.
+// forgetIfUnused deletes the state of a service's election if the service has no instances and no procedure refers to it.
 func (t *Table) forgetIfUnused(e *election) {
 	if len(e.list.Load().Entries) == 0 && len(e.followers) == 0 && len(e.disputed) == 0 {
 		t.elections.Delete(e.key)
@@ -76,8 +76,8 @@ func (t *Table) publishCandidates(service ProcedureKey, candidates *CalleeList) 
 	t.forgetIfUnused(own)
 }
 
-// linkService connects next, which is about to become the callee list of p, with the service whose election chooses p's
-// active callee.
+// linkService connects the next callee list of p, which is about to be published, with the service whose election chooses
+// p's active callee.
 func (t *Table) linkService(p *Procedure, next *CalleeList) {
 	before := p.Callees()
 	named := t.namedServices(p, next)
@@ -140,9 +140,10 @@ func (v *CalleeList) serviceIDs(ids []string) []string {
 	return ids
 }
 
-// followed returns the service whose active instance gets the calls of v, among the services named by v's registrations, or
-// nil if there are none. It prefers a service whose active instance has registered the procedure as part of that service,
-// and among those the largest term. Otherwise it returns the first.
+// decidingService returns the service whose active instance gets the calls of v, or nil. The argument lists the services
+// that v's registrations belong to; there are several only while routers disagree. It prefers a service whose active
+// instance has registered the procedure as part of that service, and among those the largest election term. Otherwise it
+// returns the first.
 func (v *CalleeList) followed(named []*election) *election {
 	if len(named) == 0 {
 		return nil
@@ -187,8 +188,8 @@ func (t *Table) listDeclaration(key ProcedureKey) *Declaration {
 	return d
 }
 
-// poolCandidates orders the candidates for a load-balanced service's background job by the policy first, including
-// candidates that were added under another policy.
+// poolElectionDeclaration holds the settings for electing the instance that runs a load-balanced service's background job.
+// It forces the policy "first", even on instances that were added under another policy.
 var poolCandidates = Declaration{Invoke: First, Override: true}
 
 // Followers returns the procedures whose active callee the election of service chooses, in no order.

@@ -12,7 +12,8 @@ type summary struct {
 	// unavailable counts the callees that were ejected for timeouts or unavailability alone, without the errors in
 	// outlierDetection.errors.
 	unavailable int
-	// latest is the largest registration sequence number or take-over position of any callee.
+	// maxPosition is the largest sort key of any callee, in either the order of registration or the order in which standbys
+	// take over.
 	latest uint64
 	// Each of the following fields is true if at least one callee has the property.
 	needsHolder    bool
@@ -60,11 +61,12 @@ func (v *CalleeList) summary() summary {
 	return s
 }
 
-// LatestPlace returns the largest registration sequence number or take-over position of any callee, or 0 for an empty list.
-// A callee with a larger position counts as the newest.
+// LatestPlace returns the largest sort key of any callee, in either the order of registration or the order in which standbys
+// take over. It is 0 for an empty list. A callee with a larger key counts as the newest.
 func (v *CalleeList) LatestPlace() uint64 { return v.summary().latest }
 
-// derive sets the fields of a new list that follow from its callees, its policy and its declaration, which may be nil.
+// computeDerivedFields sets the fields of a new list that depend on its callees, the invocation policy and the declared
+// settings, which may be nil.
 func (v *CalleeList) derive(invoke Policy, declared *Declaration) {
 	s := v.summary()
 	v.Invoke = invoke

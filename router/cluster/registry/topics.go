@@ -37,12 +37,12 @@ type Topic struct {
 
 	// remote are the other replicas with subscribers. The slice is replaced and never modified.
 	remote atomic.Pointer[[]Receiver]
-	// all is the table that contains the topic, or nil.
+	// table is the index of all topics that contains this topic, or nil.
 	all *topics
 
 	mu sync.Mutex
 	// subscribers is sorted by time of subscription, then by session. Thousands can leave at once, so a removed subscriber
-	// stays as a tombstone with a nil Member until half of the elements are tombstones. left counts the tombstones.
+	// stays as a tombstone with a nil Member until half of the elements are tombstones. The field tombstones counts them.
 	subscribers []Subscriber
 	left        int
 }

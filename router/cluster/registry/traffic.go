@@ -16,8 +16,8 @@ import (
 // is retried. So the shares do not depend on which callees are busy, and replicas need not exchange counts.
 
 const (
-	// positions is the resolution of the traffic split: each call is mapped to a number below it. percent is 1 % of that
-	// range.
+	// trafficResolution is the resolution of the traffic split: each call is mapped to a number below it. onePercent is 1 %
+	// of that range.
 	positions = 100 * percent
 	percent   = 100
 	// maxRules is the API's limit on the entries of spec.traffic.
@@ -133,8 +133,8 @@ func (t *Table) groupOf(traffic *Traffic, e *Entry) uint8 {
 	return uint8(len(traffic.Rules) + 1)
 }
 
-// formGroups returns one callee list per traffic group; the caller must call derive on each. If unchanged is true, the rules
-// are as before, and callees keep their groups.
+// formGroups returns one callee list per traffic group; the caller must call computeDerivedFields on each. If unchanged is
+// true, the rules are as before, and callees keep their groups.
 func (t *Table) formGroups(v *CalleeList, traffic *Traffic, unchanged bool) []*CalleeList {
 	lists := make([]*CalleeList, len(traffic.Rules)+2)
 	for g := 1; g < len(lists); g++ {
@@ -153,8 +153,8 @@ func (t *Table) formGroups(v *CalleeList, traffic *Traffic, unchanged bool) []*C
 	return lists
 }
 
-// extendGroups returns one callee list per traffic group, by reusing the groups of before. v must have the callees of
-// before, plus one at the end.
+// extendGroups returns one callee list per traffic group, by reusing the previous list's groups, passed as before. v must
+// have the previous list's callees, plus one at the end.
 func (t *Table) extendGroups(v *CalleeList, before *trafficSplit) []*CalleeList {
 	added := &v.Entries[len(v.Entries)-1]
 	if added.group == AllCallees {

@@ -30,12 +30,12 @@ const (
 type Abilities struct {
 	// Heartbeats is true if the router, while it is busy, sends a heartbeat every second to a client that has pinged.
 	Heartbeats bool
-	// MarksRefusals is true if the router adds the keyword argument refusals.Mark ("not executed") to the errors with which
+	// MarksRefusals is true if the router adds the keyword argument refusals.NotExecutedKey ("not executed") to the errors with which
 	// it refuses calls, and to no others.
 	MarksRefusals bool
 	// TimeoutInSeconds is true if the unit of the call option timeout is seconds, and not milliseconds.
 	TimeoutInSeconds bool
-	// MarksTimeouts is true if a timeout error carries the keyword argument refusals.Mark ("not executed") exactly when no
+	// MarksTimeouts is true if a timeout error carries the keyword argument refusals.NotExecutedKey ("not executed") exactly when no
 	// callee has received the call.
 	MarksTimeouts bool
 	// DrainsPublications is true if a stopping router's GOODBYE tells the client which unanswered publications with
@@ -68,14 +68,15 @@ func (a Abilities) Announce(details map[string]any) {
 	}
 }
 
-// withdrawalOrder lists the keys of Announce in the order in which Withdraw removes them. Add a new key at the front, so
-// that a client with a small message size limit keeps the keys that earlier releases sent.
+// withdrawalOrder lists the keys of the router's extensions in the order in which they are removed from a WELCOME that is
+// too large. Add a new key at the front, so that a client with a small message size limit keeps the keys that earlier
+// releases sent.
 var withdrawalOrder = []string{
 	addressedCallsKey, tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey, heartbeatsKey, marksRefusalsKey, timeoutUnitKey,
 }
 
-// Withdraw removes one ability from WELCOME.Details to make the message smaller. It returns false if there was none to
-// remove.
+// Withdraw removes one announced extension from WELCOME.Details to make the message smaller. It returns false if there was
+// none to remove.
 func Withdraw(details map[string]any) bool {
 	for _, key := range withdrawalOrder {
 		if _, announced := details[key]; announced {

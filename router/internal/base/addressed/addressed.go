@@ -17,9 +17,10 @@ package addressed
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
 const (
-	// Option is the entry of CALL.Options with the session of the only callee that may get the call.
+	// Option is the key in CALL.Options whose value is the session id of the only callee that may get the call.
 	Option = "x_callee"
-	// FindProcedure lists the callees of a called URI. The permission to call it is also the permission to use Option.
+	// FindProcedure is the meta procedure that lists the callees of a URI. A role that may call it may also address calls to
+	// a particular callee.
 	FindProcedure = "wamp.registration.find_callees"
 	// ProcedureKey is the name of the first argument of FindProcedure, the called URI.
 	ProcedureKey = "procedure"

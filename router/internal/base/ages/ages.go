@@ -37,14 +37,15 @@ type message struct {
 	Runs []run `cbor:"runs"`
 }
 
-// run encodes consecutive calls with the same URI and a similar age. Age is the age of the youngest.
+// listEntry encodes consecutive queued calls with the same URI and a similar waiting time. Age is the shortest of these
+// times.
 type run struct {
 	URI   []byte        `cbor:"1,keyasint"` // bytes, since a truncated URI may not be valid UTF-8
 	Calls int           `cbor:"2,keyasint"`
 	Age   time.Duration `cbor:"3,keyasint"`
 }
 
-// Encode sorts calls by age, and returns their list as a CBOR dictionary.
+// Encode sorts calls by waiting time, and encodes their URIs and waiting times as a CBOR dictionary for another router.
 func Encode(calls []Call, now time.Time) []byte {
 	slices.SortStableFunc(calls, func(a, b Call) int { return a.Since.Compare(b.Since) })
 	var runs []run

@@ -1,5 +1,5 @@
 // Package backlog buffers outgoing bytes of connections, to clients and between replicas. [Buffer] holds the
-// bytes that wait to be written. [Via] decides which goroutine writes them.
+// bytes that wait to be written. [WriteBatch] decides which goroutine writes them.
 package backlog
 
 import (
@@ -18,16 +18,16 @@ const (
 // grows to 32 KiB. A frame that does not fit begins another piece, so that no large frame is
 // copied. All memory comes from pools, and an empty buffer has none. The zero Buffer is empty.
 type Buffer struct {
-	// Last is the chunk of the buffer to which the next frame is appended, once Room has made space. It is nil while nothing
-	// is queued.
+	// Last is the chunk of the buffer to which the next frame is appended, once EnsureCapacity has made space. It is nil
+	// while nothing is queued.
 	Last   []byte
 	pooled *[]byte
-	full   []Piece // the pieces before Last
-	size   int     // unwritten bytes in full
+	full   []Piece // all chunks except the one being filled
+	size   int     // unwritten bytes in fullPieces
 	cost   int     // the capacity of Last if that is a large chunk, and otherwise 0
 
-	// Grown is the change in the memory of large pieces, in bytes, since the caller last reset the field to 0. It may be
-	// negative.
+	// MemoryDelta is the change in the memory of the buffer's large chunks, in bytes, since the caller last reset the field
+	// to 0. It may be negative.
 	Grown int
 }
 
@@ -39,7 +39,7 @@ type Piece struct {
 	cost    int
 }
 
-// Cost returns the memory, in bytes, that was added to Buffer.Grown for this chunk: its capacity, or 0 for a small chunk.
+// Cost returns the memory, in bytes, that is accounted for this chunk: its capacity, or 0 for a small chunk.
 func (p *Piece) Cost() int { return p.cost }
 
 // Bytes returns the bytes that are not written yet.
@@ -55,12 +55,12 @@ var (
 	largePools [33]sync.Pool
 )
 
-// Fits reports whether n more bytes fit into the piece b.Last, which Room may have to grow first.
+// Fits reports whether n more bytes fit into the buffer's current chunk, which EnsureCapacity may have to grow first.
 func (b *Buffer) Fits(n int) bool {
 	return b.Last != nil && len(b.Last)+n <= max(cap(b.Last), maxSmallPiece)
 }
 
-// Room makes room for n bytes at the end of Last, without copying much data.
+// EnsureCapacity makes space to append n bytes to b.Last, the current chunk, without copying much data.
 func (b *Buffer) Room(n int) {
 	if b.Fits(n) {
 		if need := len(b.Last) + n; need > cap(b.Last) {

@@ -9,15 +9,15 @@ const (
 	// maxClientEncodeBytes is the most bytes that a sender converts or compresses itself, unless it reads a link between routers. Such
 	// senders need a limit because they may hold a lock that a link's reader needs.
 	maxClientEncodeBytes = 256 << 10
-	// compressionSetup is the fixed cost of compressing a message, expressed as an equivalent number of bytes. It counts
-	// against LinkWork.
+	// compressionOverheadBytes is the fixed cost of compressing a message, expressed as an equivalent number of bytes. It
+	// counts against the bytes that the reader of a link between routers may compress.
 	compressionSetup = 2 << 10
 )
 
 // SetLinkReader records that the goroutine that owns v reads a link to another router.
 func (v *Via) SetLinkReader() { v.linkReader = true }
 
-// MayBeLinkReader reports whether the goroutine reads a link to another router. It also returns true for a nil Via, whose
+// MayBeLinkReader reports whether the goroutine reads a link to another router. It also returns true for a nil WriteBatch, whose
 // goroutine is unknown.
 func (v *Via) MayBeLinkReader() bool { return v == nil || v.linkReader }
 

@@ -23,12 +23,12 @@ type Budget struct {
 	parent  *Budget
 	reserve bool // small amounts may exceed the limit; see NewWithReserve
 	used    atomic.Int64
-	// floor is the number of bytes that the budget gets even when its parents are used up. realmCap is the budget that
+	// guaranteedBytes is the memory that the budget gets even when its parents are used up. realmCap is the budget that
 	// enforces the realm's memory limit; it is charged in addition to the parents. See realms.go.
 	floor    atomic.Int64
 	realmCap *Budget
-	// ceiling restricts the budget's guaranteed memory (floor) to times when the parent's usage is below a threshold. It is
-	// nil if the guarantee always applies.
+	// guaranteeCondition restricts the budget's guaranteed memory to times when the parent's usage is below a threshold. It
+	// is nil if the guarantee always applies.
 	ceiling atomic.Pointer[ceiling]
 
 	waiting atomic.Int32
@@ -58,8 +58,8 @@ const (
 	reservePart = 4
 )
 
-// NewWithReserve is like New, but requests of up to Small bytes may exceed the limit by a quarter. So small messages do not
-// wait for large ones.
+// NewWithReserve is like New, but requests of up to MaxSmallRequest bytes may exceed the limit by a quarter. So small
+// messages do not wait for large ones.
 func NewWithReserve(limit int64, parent *Budget) *Budget {
 	b := New(limit, parent)
 	b.reserve = true
@@ -74,7 +74,8 @@ func (b *Budget) SetLimit(limit int64) {
 }
 
 // Take reserves bytes and returns nil. If the budget or a parent has too little left, it reserves nothing, and returns a
-// Room on which the caller can wait. An unused budget accepts any amount, so that a single large message always fits.
+// Shortfall, with which the caller can wait for free memory. An unused budget accepts any amount, so that a single large
+// message always fits.
 func (b *Budget) Take(bytes int) *Room {
 	n := int64(bytes)
 	for at := b; at != nil; at = at.parent {
@@ -100,8 +101,8 @@ func (b *Budget) Force(bytes int) {
 	}
 }
 
-// Spare reports whether bytes would fit into the root budget and into the realm's cap, with an eighth of each limit still
-// free.
+// Spare reports whether the given number of bytes would fit within both the router's and the realm's memory limit, with an
+// eighth of each limit still free.
 func (b *Budget) Spare(bytes int) bool {
 	for b.parent != nil {
 		if b.realmCap != nil && !b.realmCap.Spare(bytes) {
@@ -224,7 +225,8 @@ func (b *Budget) wake() {
 	}
 }
 
-// Room is a request for memory that did not fit.
+// Shortfall describes a request for memory that did not fit into a budget, so that the caller can wait until memory is
+// released.
 type Room struct {
 	budget *Budget
 	bytes  int64

@@ -1,12 +1,12 @@
 package budget
 
-// A realm's floor, its guaranteed memory, comes from a reserve that all realms share. Floors shrink when realms are added,
-// but the older realms keep the memory that they hold. So the reserve may have no room for the floor of a new realm. That
-// floor then applies only while the usage of all realms is below a ceiling. Once the reserve has had room for a floor, the
-// floor is assured: it always applies, whatever other realms hold. Realms can hold more than was admitted, because the
-// cluster's lists are charged afterwards and cannot be refused.
+// Each realm is guaranteed some memory, from a reserve that all realms share. The guarantees shrink when realms are added,
+// but the older realms keep the memory that they hold. So the reserve may be too full to back a new realm's guarantee. That
+// guarantee then applies only while the usage of all realms is below a threshold. Once the reserve has had room for it, the
+// guarantee becomes unconditional. Realms can hold more than was admitted, because the cluster's records are charged
+// afterwards and cannot be refused.
 
-// ceiling restricts a realm's floor (its guaranteed memory) until the router has had room to set that floor aside. Both
+// guaranteeCondition restricts a realm's guaranteed memory until the router has been able to set that memory aside. Both
 // fields are compared with the used bytes of the budget's parent.
 type ceiling struct {
 	// maxUsed is the parent budget's usage, in bytes, up to which the realm gets its guaranteed memory.
@@ -16,7 +16,7 @@ type ceiling struct {
 	shared int64
 }
 
-// unservedCeiling disables the floor (the guaranteed memory) of a realm that the router does not serve.
+// noGuarantee disables the guaranteed memory of a realm that the router does not serve.
 var unservedCeiling = &ceiling{shared: -1}
 
 // belowCeiling reports whether b may use its guaranteed memory for n more bytes. Once the parent has room for the guarantees
@@ -33,9 +33,9 @@ func (b *Budget) belowCeiling(n int64) bool {
 	return used+n <= c.maxUsed
 }
 
-// assureFloors makes the guaranteed memory (floor) of each budget unconditional, if reserve has room for all of the
-// guarantees. Otherwise it restricts the guarantees that are still conditional, so that the unconditional ones can be kept.
-// The budgets must share one parent.
+// confirmGuarantees updates which of the budgets can rely on their guaranteed minimum of memory. If the reserve, given in
+// bytes, can cover all guarantees, they all become unconditional. Otherwise those not yet confirmed apply only while usage
+// is low, so that the confirmed ones can be kept. The budgets must share one parent.
 func assureFloors(budgets []*Budget, shared, reserve int64) {
 	var assured, wanted int64 // guaranteed bytes not yet used, of unconditional and of conditional guarantees
 	var waiting []*Budget

@@ -35,8 +35,8 @@ type Realm struct {
 	Lasting *Share
 }
 
-// NewRealms returns a Realms that divides the budget router among realms. calls is the part of that budget for the calls of
-// all realms.
+// NewRealms returns a Realms that divides a router's memory among realms. The parameter router is the whole budget, and the
+// parameter calls is its part for the calls of all realms.
 func NewRealms(router, calls *Budget) *Realms {
 	return &Realms{router: router, calls: calls, lasting: New(0, router), byName: map[string]*Realm{}}
 }
@@ -132,7 +132,7 @@ func (r *Realms) resize(realm *Realm) {
 		floor = 0 // no other realm can use up the memory for calls
 	}
 	realm.Calls.floor.Store(floor)
-	// Leave a quarter of the cap for the callees that the calls wait for.
+	// Calls may use three quarters of the realm's memory limit. The rest is for the callees that they wait for.
 	realm.Calls.SetLimit(realm.Cap.Limit() / 4 * 3)
 }
 

@@ -29,7 +29,7 @@ const (
 type Share struct {
 	router *Budget // the router's root budget
 	all    *Budget // the memory for the long-lived data of all realms
-	bytes  *Budget // this Share's usage; the same budget as the field all, or a child of it
+	bytes  *Budget // this Share's usage; allRealms or a child of it
 }
 
 // NewShare returns the part of a budget that registrations, subscriptions and testaments may use, without dividing it among

@@ -7,9 +7,9 @@
 //
 // No method of these interfaces between dealer and cluster may block or call the cluster.
 //
-// The package also names optional interfaces that other layers find by type assertion. Each implementation has a
-// declaration `var _`, since a changed signature would otherwise compile and turn the feature off. Packages nodehost and
-// slowmeta have the interfaces that need types of higher layers.
+// The package also declares optional interfaces that other layers find by type assertion. Each implementation has a
+// compile-time assertion (`var _`), since a changed signature would otherwise compile and turn the feature off. Interfaces
+// that need types of higher layers are in the packages nodehost and slowmeta.
 package contract
 
 import (
@@ -27,11 +27,12 @@ type Callee interface {
 	// SharedRoom returns how many more calls the registration's own concurrency limit allows, and how many the session's
 	// instanceConcurrency allows. ok is false if there is no such registration.
 	SharedRoom(registration wamp.ID) (own, shared int, ok bool)
-	// Usage returns the load that one router's calls put on a registration with queue.share: Time. router is the name that
-	// RemoteCaller.Origin returns, or "" for the local router. The callee calls Realm.Ended when the usage changes.
+	// Usage returns the number and duration of one router's calls at a registration, for sharing the callee's time fairly
+	// (queue.share: Time). router is the name of the callers' router, or "" for the local one. The callee calls Realm.Ended
+	// when the usage changes.
 	Usage(registration wamp.ID, router string) Usage
-	// Conversion returns the serialization to which Deliver would convert a payload, and the largest size that the result
-	// may have. It returns from if Deliver would convert nothing.
+	// Conversion returns the serialization to which a call's payload would be converted for this callee, and the size limit
+	// of the result. If no conversion is needed, the returned format equals the argument.
 	Conversion(from wamp.Format) (to wamp.Format, limit int)
 	// OpenCalls returns how many calls of the session, and how many of its invocations, have no answer.
 	OpenCalls() (calls, invocations int)
@@ -61,8 +62,9 @@ type Caller interface {
 	Serving() bool
 	// RefusedInMinority is called before a router without a majority refuses the call.
 	RefusedInMinority()
-	// Flow returns the group in which the session's calls are queued fairly. by and attribute are the fields of
-	// queue.fairness. They are strings because the Go client imports this package, and must not link the API types.
+	// FairnessGroup returns the group of calls that a fair queue treats as one caller, for this call's session. The
+	// parameters are the fields of the setting queue.fairness. They are strings because the Go client imports this package,
+	// and must not link the API types.
 	Flow(by, attribute string) Flow
 	// WhenEnded calls f once: when the call has ended, or when WhenEnded is called again. f must not block.
 	WhenEnded(f func())
@@ -80,8 +82,8 @@ type Usage struct {
 	Last time.Duration
 }
 
-// Flow identifies a group of calls that queue.fairness treats as one caller. Callers without a value to group by share the
-// zero Flow.
+// FairnessGroup identifies a group of calls that the setting queue.fairness treats as one caller. Callers without a value to
+// group by share the zero FairnessGroup.
 type Flow struct {
 	Session wamp.ID
 	Value   string

@@ -24,13 +24,14 @@ type Output struct {
 // UnbufferedOutput returns the Output of a connection that has no buffer. Its limits are the defaults of other connections.
 func UnbufferedOutput() Output { return Output{SoftLimit: 1 << 20, HardLimit: 64 << 20} }
 
-// Deferred is a message that the receiving session converts and sends later, and so may refuse later.
+// Deferred is a message that is queued for the receiving session's goroutine to convert and send. So sending may still fail
+// after the message has been accepted.
 type Deferred struct {
 	wamp.Message
 	// Shared replaces Message.Payload if it is not nil.
 	Shared *SharedPayload
-	// OldestInvocation is set for the first INVOCATION of a call. It returns an id below which no invocation of the session
-	// is open. It is called only if the session has refused to send the message.
+	// OldestInvocation returns a lower bound for the ids of the session's open invocations. It is set only for the first
+	// INVOCATION of a call, and is called only if the message could not be sent.
 	OldestInvocation func() wamp.ID
 	// Done is called with the result of sending the message, before any later message is sent.
 	//

@@ -10,7 +10,7 @@ import (
 type JobEvent struct {
 	Kind    JobEventKind
 	Session wamp.ID
-	// Realm, Match and URI identify the procedure, or the election of a service, whose lease the call concerns.
+	// Realm, Match and URI identify the procedure or service whose lease the call concerns.
 	Realm string
 	Match wamp.Match
 	URI   string
@@ -35,14 +35,15 @@ const (
 	// JobFailed means that the job has raised an error since its last lease call, as reported by the keyword argument
 	// "failed".
 	JobFailed
-	// JobReads is reported for every call of a lease procedure, and carries the topics that the job reads, if any.
+	// JobReportsProgress is the kind of event that says how far a job has read its topics, if it reads any. Every call of a
+	// lease procedure causes such an event.
 	JobReads
 )
 
 // MaxReadings is the most topics for which one lease call can report a job's progress. Further topics are ignored.
 const MaxReadings = 32
 
-// Reading is how far a job has read a topic or pattern.
+// TopicProgress describes how far a background job has processed the events of a topic or pattern.
 type Reading struct {
 	Topic string
 	Unread

@@ -19,14 +19,15 @@ const (
 	lateSample     = 90 * time.Millisecond
 	// throttledFor is how long Monitor.Throttled stays true after the last throttling.
 	throttledFor = 3 * time.Second
-	// episodeGap is the pause after which further throttling begins a new episode, and does not extend the last one.
+	// maxThrottlingGap is the pause after which further CPU throttling no longer counts as continuous with the earlier
+	// throttling.
 	episodeGap = 300 * time.Millisecond
 
 	// The CPU limit is reported as too low if throttling continues for longEpisode, or stops the process for longStall at
 	// once. After such a stall, other routers avoid a router unless it has announced that it is throttled.
 	longEpisode = 2 * time.Second
 	longStall   = 500 * time.Millisecond
-	// reportFor is how long Monitor.Shortage keeps reporting a CPU limit that was too low.
+	// shortageWarningTTL is how long the Monitor keeps warning of a CPU limit that was too low.
 	reportFor = 10 * time.Minute
 )
 
@@ -41,7 +42,7 @@ type Monitor struct {
 	limit       limit
 	searchedAt  time.Time
 	sampledAt   time.Time
-	episodeFrom time.Time // when the latest episode of throttling began
+	episodeFrom time.Time // when the latest period of continuous throttling began
 	throttledAt time.Time // when the counter of throttled periods last grew
 	shortageAt  time.Time // when the limit was last found too low
 }

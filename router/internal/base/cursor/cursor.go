@@ -4,9 +4,9 @@
 // position. But all events of one origin, the router at which they were published, have increasing timestamps (stamps). A
 // position holds a cursor, the last stamp, for each origin, like a vector clock.
 //
-// Each start of a router adds an origin, so most cursors of an old cluster never change again. They form the tail of an
-// immutable list, which each position shares with its predecessor. The work for an event therefore depends only on the
-// origins that still publish.
+// A position has one entry for each router process that has published events. So in an old cluster most entries never change
+// again. They form the tail of an immutable list, which each position shares with its predecessor. The work for an event
+// therefore depends only on the routers that still publish.
 package cursor
 
 import (
@@ -23,11 +23,13 @@ import (
 const (
 	// Key is the option or detail that holds an encoded Position. In SUBSCRIBE, an empty value means "from now on".
 	Key = "_position"
-	// NoticeKey marks an EVENT that is a notice from the router, and not a publication. Its value is Start or Gap.
+	// NoticeKey marks an EVENT that is a notice from the router, and not a publication. Its value is StartNotice or
+	// GapNotice.
 	NoticeKey = "_notice"
 	Start     = "start"
 	Gap       = "gap"
-	// LostKey is true in a gap notice if the history is known to have dropped an event that the subscriber lacks.
+	// LostKey is a detail of the notice that a subscriber may have missed events. Its value is true if the event history is
+	// known to have dropped an event that the subscriber lacks.
 	LostKey = "_lost"
 )
 
@@ -44,15 +46,15 @@ const (
 type Position struct {
 	// Issuer identifies the router whose clock supplied Time. It is 0 if the position is an estimate.
 	Issuer uint32
-	// Time is the timestamp up to which the position includes events whose publishing router is unknown (origin 0). Those
-	// events are ordered by their time of arrival.
+	// Time is the timestamp up to which the subscriber has read the events whose publishing router is unknown (origin 0).
+	// Those events are ordered by their time of arrival.
 	Time uint64
-	// Floor is the timestamp up to which the position includes the events of publishing routers that have no entry of their
-	// own.
+	// Floor is the default timestamp for publishing routers without an entry in the position. Their events up to this time
+	// count as read.
 	Floor uint64
 
-	// latest is the head of a list with the timestamp of the last included event of each publishing router, the newest
-	// first. Entries at or below Floor are ignored.
+	// latest is a linked list with the timestamp of the last event read from each publishing router, the newest first.
+	// Entries at or below the default timestamp, Floor, are ignored.
 	latest *node
 }
 
@@ -128,8 +130,8 @@ func (p Position) With(origin uint32, stamp uint64) Position {
 	return p
 }
 
-// missingFrom yields p's entry for each publishing router of which p includes later events than q does. It walks both lists
-// in step, up to their shared tail.
+// missingFrom yields p's entry for each publishing router whose events p has read further than q. It walks both lists in
+// step, up to their shared tail.
 func (p Position) missingFrom(q Position) iter.Seq[cursor] {
 	return func(yield func(cursor) bool) {
 		other := q.latest
@@ -158,7 +160,7 @@ func (p Position) Union(q Position) Position {
 	return p
 }
 
-// Beyond returns p's entries for the publishing routers of which p includes later events than q does.
+// Beyond returns the part of p that is ahead of q: the entries of the publishing routers whose events p has read further.
 func (p Position) Beyond(q Position) Position {
 	return Position{latest: prepend(slices.Collect(p.missingFrom(q)), nil)}
 }
@@ -181,8 +183,8 @@ func (p Position) String() string {
 	return p.Exact()
 }
 
-// HasQuiet reports whether p's last event from some router is so old that String may have omitted that router, and raised
-// p.Floor to cover its events instead.
+// HasQuiet reports whether some router in p has published nothing for a long time. String may omit such a router, and cover
+// its events by a common timestamp (Floor), which is less exact.
 func (p Position) HasQuiet(now time.Time) bool {
 	quiet := now.Add(-quietFor).UnixMicro()
 	for m := range p.cursors {

@@ -17,30 +17,30 @@ import (
 )
 
 const (
-	// blockingAge applies while a closing session's registrations are paused. Once an invocation has been open this long,
-	// the other registrations are resumed, since the invocation may be waiting for one of them.
+	// A stopping router makes a session idle by pausing new calls to its registrations. Once an invocation has been open for
+	// longInvocationAge, the session's other registrations are resumed, since the invocation may be waiting for one of them.
 	blockingAge = 500 * time.Millisecond
-	// maxOwnPause is how long an invocation of a closing session may be open before its own paused registration gets new
-	// calls again.
+	// A stopping router pauses new calls to a registration so that its open invocations can end. If one of them has been
+	// open for maxRegistrationPause, it is unlikely to end soon, so the registration is resumed.
 	maxOwnPause = 3 * blockingAge
-	// maxAttempt limits how long one attempt to make the session idle waits for the session's own calls. The first attempts
-	// are shorter.
+	// maxAttemptDuration limits how long a stopping router waits for the answers to a session's calls, in one attempt to
+	// make the session idle. The first attempts are shorter.
 	maxAttempt = 2 * time.Second
 	// minRetryDelay is the minimum time between two attempts to make the session idle.
 	minRetryDelay = 1500 * time.Millisecond
-	// LastAttempt is how long before the drain deadline the session stops getting new invocations, except for possible
-	// callbacks: see finish.
+	// FinalAttemptLead is how long before the drain deadline a session stops getting new invocations. Possible callbacks, on
+	// which its open invocations may depend, are exempt.
 	LastAttempt = 2500 * time.Millisecond
 )
 
-// Session lets a Departure observe and pause the work of the session that is to be closed.
+// Session lets a stopping router observe and pause the work of a session that it wants to close.
 type Session interface {
 	// Open returns the number of the session's own unanswered calls, and the number of invocations that it has yet to
 	// answer.
 	Open() (calls, invocations int)
 	// Workloads maps each of the session's registrations to its open and recent invocations.
 	Workloads() map[wamp.ID]Workload
-	// Pause sets whether calls of other sessions to a registration wait.
+	// Pause pauses or resumes a registration. While it is paused, calls from other sessions wait instead of being delivered.
 	Pause(registration wamp.ID, paused bool)
 	// Hold sets whether the session's own new calls are held back. Held calls do not count as open.
 	Hold(held bool)
@@ -68,23 +68,24 @@ type Departure struct {
 	registrations map[wamp.ID]*registration
 
 	failed int // the number of failed attempts to make the session idle
-	// attempt and until are the start and the deadline of the current attempt to make the session idle. attempt is zero if
-	// there is none.
+	// attemptStart and attemptDeadline bound the current attempt to make the session idle. attemptStart is zero if there is
+	// none.
 	attempt, until time.Time
 	next           time.Time // the earliest start of the next attempt to make the session idle
-	nextPauseCheck time.Time // when serve next reconsiders which registrations are paused
+	nextPauseCheck time.Time // when to decide again which registrations stay paused
 }
 
-// New returns a Departure that tries to make s idle before deadline. repeats is true if the client is known to repeat held
-// calls after it reconnects. For other clients, the first attempt holds no calls.
+// New returns a SessionDrainer that tries to make s idle before the deadline, partly by holding back its new calls. repeats
+// is true if the client is known to repeat such calls after it reconnects. For other clients, the first attempt holds back
+// no calls.
 func New(s Session, now, deadline time.Time, repeats bool) *Departure {
 	last := deadline.Add(-min(LastAttempt, deadline.Sub(now)/2))
 	retriesEnd := last.Add(-min(blockingAge, last.Sub(now)/10))
 	return &Departure{session: s, deadline: deadline, finalAttemptAt: last, retriesEnd: retriesEnd, clientRepeatsCalls: repeats}
 }
 
-// Step is called every few milliseconds until it reports true. Then the session has no open call, all
-// its registrations are paused and its new calls are held.
+// Step advances the draining of the session, and reports whether the session can be closed. It then has no open call, gets
+// no new invocations, and its new calls are held back. Call Step every few milliseconds.
 func (d *Departure) Step(now time.Time) bool {
 	long := d.observe(now)
 	calls, invocations := d.session.Open()
@@ -118,16 +119,17 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 		r.observe(w, now, d.finalAttemptAt)
 		r.streams = w.Streams
 		r.short = w.Latest.areShort()
-		// The margin is needed because serve reconsiders the pauses only once per blockingAge.
+		// Subtract a margin, because resumeServing decides only once per longInvocationAge which registrations to pause.
 		r.late = w.Latest.outlast(d.deadline.Sub(now) - blockingAge)
 		d.registrations[id], anyLong = r, anyLong || r.oldest >= blockingAge
 	}
 	return anyLong
 }
 
-// serve abandons the current attempt to make the session idle, and lets the session work again. A registration whose
-// invocations may end soon stays paused, so that they are its last. The pauses are reconsidered only once per blockingAge:
-// otherwise each registration would get new calls while the others finish.
+// resumeServing abandons the current attempt to make the session idle, and lets it make and receive calls again. A
+// registration whose open invocations may end soon still gets no new calls, so that it can become idle. That choice is made
+// only once per longInvocationAge: otherwise each registration would get new calls while the others finish, and they would
+// never be idle together.
 func (d *Departure) serve(now time.Time) {
 	d.attempt = time.Time{}
 	d.session.Hold(false)
@@ -152,7 +154,7 @@ func (d *Departure) try(now time.Time, invocations int) {
 		d.serve(now)
 		return
 	}
-	// Open invocations may need the registrations that are idle, so these are paused later.
+	// An open invocation may call another procedure of this session, so idle registrations are paused later than busy ones.
 	all := invocations == 0 || now.Sub(d.attempt) >= blockingAge/2
 	for id, r := range d.registrations {
 		d.pause(id, r.paused || r.late || len(r.seen) > 0 || all)

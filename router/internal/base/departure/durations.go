@@ -14,8 +14,8 @@ func (d *Durations) Add(took time.Duration) {
 	d[0] = took
 }
 
-// outlast reports whether the next call would probably take longer than left. Both recorded calls must have been long, since
-// a single long call proves little.
+// likelyExceed reports whether the next call would probably take longer than the remaining time, left. Both recorded calls
+// must have been long, since a single long call proves little.
 func (d *Durations) outlast(left time.Duration) bool {
 	return min(d[0], d[1]) > LastAttempt && max(d[0], d[1]) > left
 }

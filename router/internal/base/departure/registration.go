@@ -19,10 +19,11 @@ type registration struct {
 	short   bool
 	streams int // how many open invocations have had a progressive result
 
-	// since is the start of the observation. Only invocations that began later predict the duration of new calls.
+	// since is when the router began to time the registration's invocations. Only invocations that began later predict the
+	// duration of new calls.
 	since time.Time
-	// endedBefore is the count of ended invocations that is reached once those open at the start of the observation have
-	// ended.
+	// endedBaseline is the number of invocations that had ended or were open when timing began. It is subtracted to count
+	// only the invocations that began later.
 	endedBefore uint32
 	longest     time.Duration // the duration of the longest invocation that began and ended during the observation
 }
@@ -32,8 +33,8 @@ func (r *registration) begin(w Workload, now time.Time) {
 	r.since, r.endedBefore, r.longest, r.slow = now, w.Ended+uint32(len(w.Open)), 0, false
 }
 
-// observe updates the ages of the open invocations from w, and recomputes r.slow. last is the time by which the invocations
-// should have ended.
+// observe updates the ages of the open invocations from w, and estimates whether new calls would take too long. last is the
+// time by which the invocations should have ended.
 func (r *registration) observe(w Workload, now, last time.Time) {
 	ended := r.seen
 	r.seen, r.oldest = make(map[wamp.ID]time.Time, len(w.Open)), 0

@@ -37,7 +37,7 @@ type Conn struct {
 	input           sync.Cond
 	deadline        *time.Timer
 	solo            *detachedSocket // non-nil while Go's poller, and not the loop, waits for input
-	backloggedSteps uint8           // consecutive calls of Reader.Step that left input unread; see floodSteps
+	backloggedSteps uint8           // consecutive calls of Reader.Step that left input unread
 	readable        bool            // epoll has reported input since the socket was last found empty
 	urgent          bool            // the peer has sent TCP urgent data, at which a read stops early
 	expired         bool            // the read deadline has passed

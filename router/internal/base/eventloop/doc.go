@@ -6,7 +6,7 @@
 // that blocks in epoll_wait. The connections themselves are removed from Go's poller: otherwise each message would wake the
 // runtime as well.
 //
-// A step must not block. Code that needs to block calls backlog.Via.BeforeWait first. Another goroutine then continues the
+// A step must not block. Code that needs to block calls backlog.WriteBatch.BeforeWait first. Another goroutine then continues the
 // loop, and the step goes on in an ordinary goroutine. Package looptest finds waits that lack this call.
 //
 // The loop starts an additional goroutine while passes take long, or when a step blocks anyway, for example on a mutex. That
@@ -24,9 +24,9 @@
 //  4. A connection leaves the loop for a goroutine while the loop would only add to its cost: while it sends messages
 //     of 32 KiB or more, or many single messages to a router that has little else to do (solo.go).
 //
-// Sessions call BeforeWait for every message except CALL, YIELD, ERROR, PUBLISH, REGISTER and SUBSCRIBE, for messages
-// above 128 KiB, and for events with more than 256 subscribers or 256 KiB for all of them. A wait without the call delays
-// other clients by up to 20 ms, until a watchdog adds a goroutine.
+// A session leaves the event loop's goroutine (BeforeWait) for every message except CALL, YIELD, ERROR, PUBLISH, REGISTER
+// and SUBSCRIBE, for messages above 128 KiB, and for events with more than 256 subscribers or 256 KiB for all of them. Code
+// that blocks without doing so delays other clients by up to 20 ms, until a watchdog adds a goroutine.
 //
 // Unix sockets, long-poll, HTTP requests and links between routers have goroutines of their own. The readers of links
 // already write once for each read, so the loop would make them no cheaper. gnet, nbio and netpoll are not used: their TLS

@@ -72,5 +72,6 @@ func (f *floods) run() {
 	}
 }
 
-// HandOver implements backlog.Loop.
+// HandOver starts another goroutine to read the flooding connections, because the current one is about to block. It
+// implements backlog.Loop.
 func (f *floods) HandOver() { go f.run() }

@@ -11,7 +11,7 @@ import (
 
 // Reader handles the input of one connection. Its method Step is never called concurrently.
 type Reader interface {
-	// Via returns the backlog.Via that batches the writes of Step.
+	// Via returns the backlog.WriteBatch that batches the writes of Step.
 	Via() *backlog.Via
 	// Step handles a bounded amount of input.
 	Step() Next
@@ -49,7 +49,7 @@ type Loop struct {
 	flushes  []backlog.Flusher // the connections to flush at the end of the pass
 	runners  int
 	polling  bool   // a goroutine is using the poller
-	asleep   bool   // that goroutine waits for events, and must be woken for other work
+	asleep   bool   // the polling goroutine is blocked, and must be woken for other work
 	progress uint64 // counts calls of Reader.Step, flushes and polls, so that a stall can be detected
 	checked  uint64 // progress at the last check of the watchdog
 	watched  bool   // the watchdog timer is running

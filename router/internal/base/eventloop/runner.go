@@ -15,8 +15,9 @@ const (
 	yieldEvery = 500 * time.Microsecond
 )
 
-// Observe is a hook for package looptest, which sets it before the first loop starts. Each goroutine of a loop calls Observe
-// when it starts, and calls ended when it exits. work is odd while the goroutine must not block.
+// ObserveRunner is a test hook for detecting code that blocks an event loop. Package looptest sets it before the first loop
+// starts. Each goroutine of a loop calls the hook when it starts, and the returned function when it exits. The counter work
+// is odd while the goroutine must not block.
 var Observe func(work *atomic.Uint64) (ended func())
 
 // runner is a goroutine that runs a loop.
@@ -24,7 +25,7 @@ type runner struct {
 	*Loop
 	flushing []backlog.Flusher
 	checked  backlog.Moment
-	work     *atomic.Uint64 // odd while the goroutine must not block (see Observe); nil outside of tests
+	work     *atomic.Uint64 // odd while the goroutine must not block; nil outside of tests
 }
 
 func (r *runner) run() {
@@ -109,7 +110,8 @@ func (r *runner) checkPass(now backlog.Moment) bool {
 	return false
 }
 
-// HandOver implements backlog.Loop.
+// HandOver lets another goroutine continue the event loop, because the current one is about to block. It implements
+// backlog.Loop.
 func (r *runner) HandOver() {
 	r.countWork()
 	r.mu.Lock()

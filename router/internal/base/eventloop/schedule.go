@@ -22,7 +22,7 @@ type schedule struct {
 	// busyPassTime is the time allowed for the next pass over the connections with leftover input. It is 0 after such a pass.
 	busyPassTime time.Duration
 
-	gatherUntil backlog.Moment // output may be held back until then; see mayGather
+	gatherUntil backlog.Moment // output may be held back until then, to share one write
 }
 
 // maxWriteDelay is how long output may be held back, so that a burst of input shares one write.

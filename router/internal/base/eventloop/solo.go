@@ -5,9 +5,9 @@ import (
 	"syscall"
 )
 
-// A loop gains nothing while each pass handles one message, and its epoll adds a tenth to the cost of that message. So a few
-// connections of such a loop may be solo: their readers wait in Go's poller instead. So may connections with large messages,
-// because each such message needs its own write however busy the loop is.
+// An event loop gains nothing while each pass handles one message, and its epoll adds a tenth to the cost of that message.
+// So a few connections of such a loop may be detached: their readers wait in Go's poller instead. So may connections with
+// large messages, because each such message needs its own write however busy the loop is.
 
 const (
 	// quietPassesToDetach is the number of consecutive passes of the event loop that serve at most one connection, after which

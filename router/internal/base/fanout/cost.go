@@ -9,7 +9,8 @@ const (
 	// bytesPerUnit is the number of bytes on the link that cost one unit, the work of one small delivery.
 	bytesPerUnit = 8
 
-	// maxInlineSubscribers and maxInlineDeliveries bound the work of a link's reader for one event.
+	// maxInlineSubscribers and maxInlineDeliveries limit the events that the reader of a link between routers delivers
+	// itself. An event with a larger fan-out is queued for another goroutine.
 	maxInlineSubscribers = 256
 	maxInlineDeliveries  = 1024
 	// inlineWindow limits the events that the reader of a link between routers delivers itself. Once the estimated work for
@@ -35,7 +36,8 @@ func (c Cost) deliveries() uint64 {
 
 func (c Cost) units() uint64 { return c.deliveries() + uint64(c.Bytes/bytesPerUnit) }
 
-// heavy reports whether the event is too much work for a link's reader.
+// heavy reports whether the event has too large a fan-out to be delivered by the goroutine that reads the link between the
+// routers.
 func (c Cost) heavy() bool {
 	return c.Subscribers > maxInlineSubscribers || c.deliveries() > maxInlineDeliveries
 }

@@ -13,9 +13,9 @@
 // window bounds the cost of the realm's unconfirmed events, and so both the receiver's queue and the bytes ahead of other
 // frames. When the window is full, only the publishers of that realm wait.
 //
-// An inline event has at most 256 subscribers and 256 KiB for all of them. A window is about 2 MiB or 260,000
-// deliveries. The estimate leaves out conversion and compression, which the reader passes on to the subscribers' sessions
-// beyond backlog.LinkWork.
+// The link's reader itself delivers an event only if it has at most 256 subscribers and 256 KiB for all of them. A
+// flow-control window is about 2 MiB or 260,000 deliveries. The estimate of an event's cost leaves out conversion and
+// compression: beyond backlog.MaxLinkEncodeBytes, the reader leaves that work to the subscribers' sessions.
 //
 // # Order
 //

@@ -84,8 +84,9 @@ func (f *realmWindow) admits(cost Cost) bool {
 	if f.sent-f.confirmed+f.reserved >= window {
 		return false
 	}
-	// A steady stream of cheap events would stay queued forever, each behind its predecessor. So when only cheap events are
-	// left in the queue, the next cheap event waits for their confirmation, and is then sent inline.
+	// To keep the order, the receiving router queues an event if its predecessor is queued. A steady stream of cheap events
+	// would thus never stop being queued. So when only cheap events are left in the queue, the next one waits for their
+	// confirmation, and is then delivered directly.
 	onlyLightOnes := f.confirmed >= f.lastHeavy && f.confirmed < f.lastQueued
 	return !onlyLightOnes || f.needsQueue(cost)
 }

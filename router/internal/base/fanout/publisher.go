@@ -58,7 +58,8 @@ type Publisher struct {
 	// may be empty.
 	ValidTopic []byte
 
-	// queued lists the publisher's last queued event on each link, as long as that event may be unconfirmed.
+	// queued lists, for each link, the publisher's last event that the receiving router had to queue, as long as its
+	// delivery may be unconfirmed.
 	queued []queuedEvent
 	// nextWait is the earliest time at which the publisher may again wait for a slow subscriber at the expense of other
 	// subscribers.
@@ -109,9 +110,9 @@ func (p *Publisher) HasQueued() bool { return p != nil && len(p.queued) > 0 }
 // which blocks for up to SubscriberWait. It may be called twice for an event: for this router's subscribers, and for those
 // of other routers.
 //
-// Waiting also delays the publisher's answers, cancellations and pings. So an occasional event causes no wait if it fits
-// into the slow subscribers' allowance. An event is occasional if it comes more than SubscriberWait after the last event
-// with a slow subscriber: waiting could not lower that rate.
+// Waiting for slow subscribers also delays the publisher's answers, cancellations and pings. So an occasional event causes
+// no wait, up to a limited number of bytes (allowance). An event is occasional if it comes more than SubscriberWait after
+// the last event with a slow subscriber: waiting could not lower that rate.
 //
 // If all subscribers are slow, the publisher is too fast, and waits after every event. If some keep up, each wait delays
 // them, so the publisher waits only for a small part of its time. That suffices for a subscriber that stalls briefly. A

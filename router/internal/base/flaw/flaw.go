@@ -10,29 +10,29 @@ package flaw
 // Flaw identifies a defect that a test can plant.
 type Flaw uint8
 
-// Is reports whether f is other, and flaws are compiled in.
+// Is reports whether the planted defect f equals the argument. It is always false without the build tag "flaws".
 func (f Flaw) Is(other Flaw) bool { return built && f == other }
 
-// The flaws, by mechanism. The comments describe the flawed behavior.
+// The defects that tests can plant, grouped by mechanism. Each comment describes the defective behavior.
 const (
 	None Flaw = iota
 
 	// Defects in the control protocol. Package registry has released these numeric values, so new flaws must come after
 	// them.
-	NoFence          // defect: a replaced slot owner can still choose callees and accept registrations
+	NoFence          // defect: a router that no longer owns a procedure still chooses callees and accepts registrations
 	RotationReset    // defect: a router that takes over a procedure restarts its round-robin rotation
 	NoPull           // defect: a missed update of another router's list is not fetched
 	NoRejoin         // defect: addresses of lost members are not tried again
 	ReusedName       // defect: a restarted member keeps its old name
 	NoAcks           // defect: REGISTERED does not wait for the other replicas
-	NoLease          // defect: a slot owner in the minority continues to choose callees and to accept registrations
+	NoLease          // defect: a router without a majority still chooses callees and accepts registrations
 	NoRevocation     // defect: two callees of a procedure with policy single both stay after a split has healed
 	NoWitness        // defect: a member is declared lost although another member has a link to it
-	NoOwnershipCheck // defect: an owner that was paused continues without checking that it still is the owner
-	FoundAlone       // defect: a replica serves after ten seconds with the replicas that it found
+	NoOwnershipCheck // defect: a router whose process was paused does not check that it still owns its procedures
+	FoundAlone       // defect: a starting router serves after ten seconds, with whichever routers it has found
 	NoMarks          // defect: calls that take different paths may overtake each other
 	NoReadmission    // defect: an ejected callee never gets calls again
-	SecretEjection   // defect: the other members do not apply ejections
+	SecretEjection   // defect: other routers keep using a callee that was ejected for failing
 	EndlessTerm      // defect: the callee of an exclusive procedure keeps its term without a majority
 	BlindVote        // defect: members vote for a callee while another one may hold the procedure
 	SplitService     // defect: each procedure of a service has its own election
@@ -45,7 +45,7 @@ const (
 	NoHold       // defect: a call without a callee fails at once
 	QueueBypass  // defect: a new call is sent although others wait
 	LostPosition // defect: a call that another router has refused goes to the end of its queue
-	SharedLane   // defect: a waiting call with a key goes to whichever callee becomes free
+	SharedLane   // defect: a waiting call ignores its routing key, and goes to any free callee
 
 	// Defects in sharing a busy callee among the callers' routers.
 	UnfairArbiter // defect: a busy callee's free capacity goes to the newest request, not the oldest
@@ -82,13 +82,13 @@ const (
 	RequestStays      // defect: a waiting lease request stays in an election that its procedure has left
 	RegroupAtOnce     // defect: an active callee begins a new term without waiting for its open calls
 	NoOverlap         // defect: two elections that share a procedure can both have an active callee or a lease
-	NoLeaseForwarding // defect: a voter does not send the leases that it knows
-	UnconfirmedLease  // defect: a renewal is answered before a majority knows it
+	NoLeaseForwarding // defect: a voting router does not report the leases that it knows of
+	UnconfirmedLease  // defect: a lease renewal is answered before a majority of routers has recorded it
 	OldTerm           // defect: a candidate can win with a term that is not above all ended terms
 	ForgottenLease    // defect: a router that has just started assumes that it knows all leases
 	HalfIsMajority    // defect: half of the routers count as a majority
 	EarlyVote         // defect: the vote of a router that has just started counts towards a majority
-	NoSuspension      // defect: a term ends as soon as the confirmations of its voters are late
+	NoSuspension      // defect: a callee stops being active as soon as the routers' confirmations are late
 
 	// The state-space search in package tenure must find these defects.
 	VoteWhileSuspended   // defect: a new vote counts for an active callee that has lost its majority

@@ -12,7 +12,7 @@ const Schema = 2
 
 const (
 	perOctave = 1 << Schema
-	// The buckets range from 2^lowest to 2^highest seconds, which is from 61 µs to 4.5 hours.
+	// The buckets range from 2^minExponent to 2^maxExponent seconds, which is from 61 µs to 4.5 hours.
 	lowest, highest = -14, 14
 	// bucketsPerBlock is the number of buckets that are allocated together. They fill one cache line.
 	bucketsPerBlock = 8

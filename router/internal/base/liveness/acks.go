@@ -24,8 +24,8 @@ type acks struct {
 	answered socket.TCPState // the last sample of the TCP state that showed an answer from the peer
 	segments uint32          // TCPState.Segments of the previous sample
 	waiting  bool            // true if a segment, probe or ping is unanswered
-	// silence is how long a TCP segment, probe or ping has been unanswered. It includes time before the first such sample if
-	// retransmission timeouts reveal the segment's age.
+	// silence is how long a TCP segment, probe or ping has been unanswered. If retransmission timeouts reveal the segment's
+	// age, it includes the time before the router noticed.
 	silence        time.Duration
 	overdue        time.Duration // time since a sample first showed minAttempts unanswered TCP segments or probes
 	suspect        bool          // true once a sample has shown minAttempts unanswered TCP segments or probes
@@ -65,9 +65,9 @@ func (a *acks) observe(s socket.TCPState, elapsed time.Duration) {
 	a.unreachable = a.unreachable || a.due == 0
 }
 
-// restart resets the state at the sample s, which shows that the peer has answered. If the router was busy, s is late, and
-// may already show retransmission timeouts that followed the answer. restart counts these as silence: the kernel doubles its
-// pause after each timeout, so waiting for new ones would take much longer than the router was busy.
+// restart resets the tracker, because the TCP state s shows that the peer has answered. A busy router reads that state late,
+// so s may already show retransmission timeouts that followed the answer. They count as new silence. Waiting for further
+// timeouts would take much longer than the router was busy, since the kernel doubles its pause after each.
 func (a *acks) restart(s socket.TCPState) {
 	// The kernel resets its count of timeouts when data is acknowledged in order.
 	counted := a.segments == 0 || s.Acked != a.answered.Acked

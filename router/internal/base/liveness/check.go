@@ -6,11 +6,12 @@ import (
 )
 
 const (
-	// pingAfter is how long a callee with Limits.Unresponsive may be quiet before it is pinged. That limit is measured from
-	// the ping, so a handler may block for its full length. After a new call the ping is sent sooner.
+	// pingAfter is how long a callee may send nothing before it is pinged, if it has a ping timeout (Limits.Unresponsive).
+	// That timeout runs from the ping, so a handler may block for its full length. After a new call the ping is sent sooner.
 	pingAfter = interval * 3 / 2
-	// A callee without an open call may be quiet for longer: for Limits.Unresponsive divided by idlePingsPerLimit, and at most
-	// for maxIdlePingAfter. No caller waits for such a callee, and the renewals of a default lease then replace the pings.
+	// A callee without an open call is pinged less often: after its ping timeout divided by idlePingsPerLimit, but at the
+	// latest after maxIdlePingAfter. No caller waits for such a callee. If it renews a lease at the default rate, it needs
+	// no pings at all.
 	idlePingsPerLimit = 8
 	maxIdlePingAfter  = 1250 * time.Millisecond
 	// probeAfter is how long a callee's connection may be without unacknowledged data before the router probes the host. It
@@ -18,9 +19,10 @@ const (
 	// that check comes a little early. So the failure of a host is noticed within three intervals plus minSilence, and the
 	// take-over ends within 1.5 s.
 	probeAfter = interval * 3 / 2
-	// limitsEvery is how often Callee.Limits is read again.
+	// limitsRefreshInterval is how often a callee's timeouts for silence are read again.
 	limitsEvery = 500 * time.Millisecond
-	// probesPerLimit is how many keep-alive probes are sent in Limits.Unreachable, at most one a second.
+	// probesPerLimit is how many TCP keep-alive probes are sent within the timeout for an unreachable host, but at most one
+	// a second.
 	probesPerLimit = 10
 	// firstProbeAfter is the earliest time at which the kernel sends a keep-alive probe, measured from the check that
 	// noticed the last input.
@@ -49,7 +51,8 @@ type check struct {
 	sinceInput time.Duration
 	// sinceSample is the time since the last sample of the TCP state.
 	sinceSample time.Duration
-	// nothingUnanswered is true if the callee has limits, and the last sample showed no unanswered output, call, ping or probe.
+	// nothingUnanswered is true if the callee has liveness limits, and no output, call, ping or probe was unanswered when
+	// its TCP state was last read.
 	nothingUnanswered bool
 	suspicion         suspectState
 	// unreachable is true if the callee was last reported as unreachable.
@@ -75,7 +78,7 @@ func (c *check) run(elapsed time.Duration) bool {
 		return true
 	}
 	c.sinceSample = 0
-	// Reset the state before sampling, so that output which the sample misses wakes the Watch again.
+	// Clear the wake-up flag before reading the TCP state, so that any later output triggers another check.
 	wasWoken := c.state.Swap(checked) == woken
 	queued := c.conn.Queued()
 	state, isTCP := c.conn.TCPState()

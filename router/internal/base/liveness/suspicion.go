@@ -17,8 +17,9 @@ const (
 	Pinged
 	// Suspect means that the callee is marked unreachable if it stays silent.
 	Suspect
-	// Obstructing is like Suspect, for a callee that prevents the other session of its instance from registering. It is also
-	// disconnected after a silence of Limits.Unresponsive, or of ObstructionLimit if that limit is not set.
+	// BlocksRegistration is the level for a pinged callee that prevents another session of its instance from registering. If
+	// it stays silent, it is marked unreachable. It is also disconnected after Limits.Unresponsive, or after
+	// BlockingCalleeTimeout if that limit is not set.
 	Obstructing
 )
 

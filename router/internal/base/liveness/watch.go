@@ -9,7 +9,8 @@ import (
 
 // Conn is the part of a client's connection that liveness checks use. No method blocks.
 type Conn interface {
-	// Attach sets the Watch that the connection notifies of its traffic, or nil. Watch returns it.
+	// Attach sets the handle through which the connection reports its traffic to the liveness monitor; nil removes it. The
+	// method Watch returns that handle.
 	Attach(*Watch)
 	Watch() *Watch
 	// TCPState returns the kernel's state of the TCP connection, or false if that is not available.
@@ -35,7 +36,7 @@ type Source interface {
 	Liveness() Conn
 }
 
-// Of returns the Conn of a connection of package transport, and nil for any other.
+// Of returns the interface for liveness checks of conn, or nil if conn is not a connection of package transport.
 func Of(conn any) Conn {
 	if c, ok := conn.(Source); ok {
 		return c.Liveness()
@@ -43,7 +44,7 @@ func Of(conn any) Conn {
 	return nil
 }
 
-// Callee is the session on a connection. Its methods are called by one goroutine at a time.
+// Callee is the session whose connection the Monitor checks for liveness. Its methods are called by one goroutine at a time.
 type Callee interface {
 	// Limits returns the limits on silence that apply to the callee's registrations.
 	Limits() Limits

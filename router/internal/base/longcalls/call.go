@@ -9,9 +9,10 @@ import (
 const (
 	// RunOutAge is the age from which a call is considered long: a handover lets it finish before it pauses the other calls.
 	RunOutAge = 250 * time.Millisecond
-	// QuickCall is the longest duration of a call that other calls can wait for without harm.
+	// MaxQuickDuration is the longest duration of a call for which a handover can pause other calls without harm.
 	QuickCall = time.Second
-	// AffordablePause is how long calls can wait and still end within the client libraries' default timeout.
+	// MaxSafePause is how long a handover can keep calls waiting, so that they still end within the client libraries'
+	// default timeout.
 	AffordablePause = 8 * time.Second
 	// EndlessAfter is the age from which a stream is considered endless, as a multiple of the timeout for finishing open
 	// calls.
@@ -29,10 +30,11 @@ type Procedure struct {
 type Gap struct {
 	// Procedure is the registration that the dealer is pausing at this moment, or nil.
 	Procedure *Procedure
-	// Trailed is true if, after a long call has ended, a short pause is likely to let all other long calls end too. That
-	// requires that they belong to the same registration and began at most AffordablePause after the ended call, and that
-	// the registration also answers calls quickly. Trailed stays true for slightly longer than AffordablePause. Overdue is
-	// true during that extra time, and means that the pause should be given up.
+	// A handover needs a moment without long calls. Trailed is true if one long call has ended and the others are close
+	// behind it, so that briefly pausing new calls should let them all end. They must belong to the same registration and
+	// have begun at most MaxSafePause after the ended call, and the registration must also answer some calls quickly.
+	// Trailed stays true for slightly longer than MaxSafePause. Overdue is true during that extra time, and means that the
+	// pause should be given up.
 	Trailed, Overdue bool
 }
 

@@ -15,7 +15,7 @@ type History struct {
 	newestAnswered  backlog.Moment
 	timeouts        timeouts
 	finishesStreams bool
-	// unanswered is true for each call in took for which the callee sent no result at all.
+	// unanswered is true for each of the last two calls for which the callee sent no result at all.
 	unanswered [2]bool
 }
 

@@ -8,16 +8,15 @@ import (
 
 // This file decides which procedures of a session get no new calls while a handover waits for its long calls to end.
 //
-// Pausing a procedure ensures that its open calls run down, but makes its callers wait. So the session keeps serving while
-// only a few calls from before the handover are open. If the procedure also answers calls quickly, it keeps serving for up
-// to twice finishWithin, unless Gap.Trailed is set. With many overlapping slow calls the procedure never becomes idle, so it
-// must be paused, though an unusually long call is allowed to end first. The procedures with the longest calls are paused
-// first; a procedure with quick calls is paused just after a long call has ended. The others follow later, so that their
-// callers wait less.
+// Pausing a procedure ensures that its open calls end, but makes its callers wait. So the session keeps serving while only a
+// few calls from before the handover are open. If the procedure also answers calls quickly, it keeps serving for up to twice
+// finishWithin, unless its long calls are likely to end soon (Gap.Trailed). With many overlapping slow calls the procedure
+// never becomes idle, so it must be paused, though an unusually long call is allowed to end first. The procedures with the
+// longest calls are paused first; a procedure with quick calls is paused just after a long call has ended. The others follow
+// later, so that their callers wait less.
 //
-// After an urgent handover (Situation.Hurried) the instance is killed, so each procedure whose next call would end too late
-// is paused at once. A failback is not worth failed calls, so it pauses only procedures whose callers can wait without
-// timing out.
+// After an urgent handover the instance is killed, so each procedure whose next call would end too late is paused at once. A
+// failback is not worth failed calls, so it pauses only procedures whose callers can wait without timing out.
 
 const (
 	// MaxFullPause is how old an open call may become while a handover keeps all procedures paused for it.
@@ -27,8 +26,8 @@ const (
 	continuousLoadCalls = 3
 	// outlierFactor is how many times longer than its procedure's last calls a call must take to be considered an outlier.
 	outlierFactor = 3
-	// gapTimeoutFactor, multiplied by Situation.Limit, is how long a handover waits for a moment without long calls before
-	// it pauses quick procedures too.
+	// idleWaitFactor is how long a handover waits for a moment without long calls, as a multiple of its timeout for
+	// finishing a call. After that, it also pauses the procedures that answer quickly.
 	gapTimeoutFactor = 2
 )
 

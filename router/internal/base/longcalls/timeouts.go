@@ -25,9 +25,9 @@ type timeouts struct {
 
 // add records the timeout of a call that begins.
 //
-// A call that has waited arrives with only the rest of its timeout. During a handover, the handover's own pause may have
-// caused that wait, and must not make the next pause look unaffordable. So such a call renews the remembered timeout, but
-// does not lower it.
+// A call that has waited arrives with only the rest of its timeout. During a handover, the handover itself may have caused
+// that wait by pausing calls. The shortened timeout would wrongly suggest that callers cannot survive another pause. So such
+// a call keeps the recorded timeout from expiring, but does not lower it.
 func (t *timeouts) add(now backlog.Moment, timeout uint32, duringHandover bool) {
 	t.last = timeout
 	if duringHandover && timeout != 0 {

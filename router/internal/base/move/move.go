@@ -25,23 +25,25 @@
 // session, in their original order and before any new call of the same procedures. It may first briefly set up the new
 // session, also with calls. The repeated calls keep their age in the queue: see package ages.
 //
-// Without [RepeatFeature], a queued call delays [PrepareProcedure], unless spec.queue ends its wait before the router stops.
-// [Procedure] waits a second for such calls, and then refuses them as not executed.
+// If the client cannot repeat calls in order ([RepeatFeature]), a queued call delays the result of [PrepareProcedure],
+// unless spec.queue ends its wait before the router stops. The move's last step, [Procedure], waits a second for such calls,
+// and then refuses them as not executed.
 package move
 
 const (
 	// AbleKey is the entry of HELLO.Details.authextra by which a client asks to be notified when its router stops, so that
 	// it can move. Its value is true.
 	AbleKey = "moves"
-	// OverlapFeature is the feature of a callee that can move while invocations with duringHandover: Overlap are open.
-	// Clients that were written for 0.7.0 rely on a moved session having none, and may close it before they have answered.
+	// OverlapFeature is announced by a callee that can move to another router while it still runs invocations with
+	// duringHandover: Overlap. Clients written for 0.7.0 assume that the old session has no invocations after a move, and
+	// may close it before they have answered.
 	OverlapFeature = "x_overlapping_moves"
 	// RepeatFeature is announced by a caller that repeats, in its new session, the queued calls that a stopping router has
 	// refused (see HandedBackKey). It repeats them in order and before new calls.
 	RepeatFeature = "x_ordered_repeats"
 	// HandedBackKey is the entry of ERROR.Details for a call that is refused because its session moves to another router or
 	// ends. Its value is true. Only callers that have announced RepeatFeature get it. It is valid only if the error also
-	// carries refusals.Mark, which states that the call was not executed.
+	// carries refusals.NotExecutedKey, which states that the call was not executed.
 	HandedBackKey = "x_handed_back"
 	// PrefixKey is an entry of ERROR.Details for a call that the client must repeat in its new session, if the call matched
 	// a pattern registration. Its value is the prefix that all URIs of that registration share, since the client has to keep
@@ -54,7 +56,8 @@ const (
 	NoticeSubscription = 1 << 53
 	// NoticeTopic is Details.topic of the EVENT that asks a client to move.
 	NoticeTopic = "wamp.session.on_stop"
-	// PrepareProcedure is called in the old session once the client has opened its new session.
+	// PrepareProcedure is the meta procedure with which a client asks a stopping router to prepare its move to another
+	// router. The client calls it in the old session, once the new session is open.
 	PrepareProcedure = "wamp.session.prepare_move"
 	// Procedure completes a client's move to another router. Calling it is the last request of the old session.
 	Procedure = "wamp.session.move"

@@ -6,8 +6,8 @@ import "time"
 type Answers struct {
 	// Last is the time of the last answer, or zero.
 	Last time.Time
-	// Missed counts the calls since Last that got no answer, or were not made because of ErrSilent. The first and the last
-	// of them ended at FirstMissed and LastMissed.
+	// Missed counts the calls since the last answer that got no answer, or were not made because the procedure was not
+	// answering. The first and the last of them ended at FirstMissed and LastMissed.
 	Missed                  uint64
 	FirstMissed, LastMissed time.Time
 }

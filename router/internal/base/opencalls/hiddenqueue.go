@@ -3,50 +3,56 @@ package opencalls
 import "time"
 
 const (
-	// uncachedLatency is the latency from which an answer is assumed to come from the procedure's workers, and not from a
-	// cache.
+	// uncachedLatency is the latency from which the router assumes that an authenticator or authorizer has computed an
+	// answer, and not taken it from a cache of its own.
 	uncachedLatency = 500 * time.Millisecond
-	// runPause is the time without an uncached answer after which the statistics of the answers start afresh.
+	// The router collects the latencies of an authenticator's or authorizer's slow answers, to detect that it queues calls
+	// internally. These statistics are reset after statsResetAfter without a slow answer.
 	runPause = 5 * time.Second
-	// minTimeoutsBehind is how many calls made after the answered calls must time out to indicate a queue. Each timeout
-	// among the answered calls requires that many more.
+	// An overloaded authenticator or authorizer answers the first calls of a burst, and lets the rest time out.
+	// minTrailingTimeouts is how many of these later calls must time out before the router assumes such a queue. Each
+	// timeout of an early call speaks against a queue, and requires that many more.
 	minTimeoutsBehind = 8
-	// retryLimitDuration is how long retries stay limited after the procedure's internal queue is estimated to be empty.
+	// retryLimitDuration is how long retries to an overloaded authenticator or authorizer stay limited after its internal
+	// queue is estimated to be empty.
 	retryLimitDuration = 15 * time.Second
 )
 
-// hiddenQueue detects that a procedure queues calls internally behind a cache. It then limits the open retries, which are
-// the calls for a Call.Subject whose last call got no answer.
+// retryLimiter detects an authenticator or authorizer that answers some calls from a cache, and queues the others
+// internally. It then limits the concurrent retries, which are the calls for a client or request whose last call got no
+// answer.
 //
 // Answers from a cache overtake calls that the procedure has not started, so the adaptive limit lets a whole burst into the
 // procedure's queue. The burst is then answered in order with growing latency, until all remaining calls time out. Hanging
 // calls and slow parallel workers look different: their timeouts are scattered among the answers.
 //
-// The procedure still works on the calls that have timed out, which takes at most the time that the burst needs anyway. Few
-// retries are made meanwhile, and afterwards as many as the procedure answers in time. So clearing a burst takes about twice
-// that time. First attempts are never held back by this limit, so clients whose answer is cached still get in at once.
+// An overloaded procedure keeps working on the calls of a burst that have timed out. That takes at most as long as answering
+// the whole burst. The router allows few retries meanwhile, and afterwards as many as the procedure answers in time. So
+// clearing a burst takes about twice that time. First attempts are never held back by this limit, so clients whose answer is
+// cached still get in at once.
 //
-// A router that gets fewer than two of the queue's answers, or no late answer, cannot distinguish the queue from hanging
-// calls. That happens if the procedure stalls or needs seconds for a call, or if other routers have filled the queue.
-// Accepting weaker evidence would delay retries at procedures that work in parallel. In these cases only a declared
-// concurrency limit ends the retry storm. A slow procedure that keeps working on interrupted calls also needs spec.queue, so
-// that these calls still count against its concurrency limit.
+// To distinguish a queue inside the procedure from calls that hang, a router needs at least two slow answers, including one
+// close to the timeout. They are missing if the procedure stalls or needs seconds for a call, or if other routers have
+// filled the queue. Accepting weaker evidence would delay retries at procedures that work in parallel. In these cases only a
+// declared concurrency limit ends the retry storm. A slow procedure that keeps working on interrupted calls also needs
+// spec.queue, so that these calls still count against its concurrency limit.
 type hiddenQueue struct {
 	run answerRun
-	// retries counts the open retries. limit, which is at least 1, caps them up to the time until.
+	// retries is the number of retried calls in flight. limit, which is at least 1, caps that number until limitedUntil.
 	retries, limit int
 	until          time.Time
-	// pace is the estimated time that the procedure's queue needs per call of this router.
+	// timePerCall estimates how long the overloaded authenticator or authorizer needs for each queued call of this router.
 	pace time.Duration
-	// found is when the queue was detected. busyUntil is the earliest time at which the procedure can have finished the
-	// calls that timed out. If a later call is answered before then, there is no queue, or the procedure drops calls that
-	// time out.
+	// queueDetectedAt is when the procedure was found to queue calls internally. busyUntil is the earliest time at which it
+	// can have finished the calls that timed out. If a later call is answered before then, there is no queue, or the
+	// procedure drops calls that time out.
 	found, busyUntil time.Time
 	// lastAnswer is when a retry was last answered.
 	lastAnswer time.Time
 }
 
-// answerRun holds the statistics of the latest series of answers that did not come from a cache.
+// latencyStats describes the latest series of slow answers from an authenticator or authorizer, and the timeouts around
+// them. Quick answers are left out, since they may come from its cache.
 type answerRun struct {
 	// began is when the first answered call was made, and last the time of the last answer.
 	began, last time.Time
@@ -58,15 +64,16 @@ type answerRun struct {
 	firstTook, newestTook time.Duration
 	// numberSum is the sum of the answered calls' sequence numbers, from which their mean is computed.
 	numberSum uint64
-	// earlierTimeouts counts the timed-out calls whose sequence number is below the mean of the answered calls. Such
-	// timeouts are rare if the procedure works through a queue in order. laterTimeouts counts the timed-out calls that were
-	// made no earlier than the newest answered call. It is reset when a newer call is answered.
+	// If a procedure works through a queue in order, its early calls are answered and its late calls time out.
+	// earlierTimeouts counts the timeouts against that pattern: calls whose sequence number is below the mean of the
+	// answered calls. laterTimeouts counts those that fit it: calls made no earlier than the newest answered call. It is
+	// reset when a newer call is answered.
 	earlierTimeouts, laterTimeouts int
 }
 
 func (a *answerRun) add(r *request, now time.Time) {
 	took := now.Sub(r.began)
-	// Start a new series after a pause, or if the latency has halved: in a growing queue, no call is much quicker than an
+	// Reset the statistics after a pause, or if the latency has halved: in a growing queue, no call is much quicker than an
 	// earlier call.
 	if now.Sub(a.last) > runPause || r.began.After(a.newest) && took < a.newestTook/2 {
 		*a = answerRun{began: r.began, firstTook: took}
@@ -118,8 +125,8 @@ func (q *hiddenQueue) answered(r *request, now time.Time) {
 	if took >= uncachedLatency { // the procedure has finished the calls that had timed out
 		q.until = now.Add(retryLimitDuration)
 	}
-	// Raise the limit as far as q.pace allows. Beyond that, raise it only for timely uncached answers, which show that the
-	// workers have become faster.
+	// Allow one more concurrent retry if, at the estimated time per call, all would be answered in time. Also allow it after
+	// an answer that is timely but too slow for a cache hit, which shows that the procedure has become faster.
 	hasRoom := time.Duration(q.limit+1)*q.pace <= lateLatency || took >= uncachedLatency && took < targetLatency
 	if hasRoom && q.retries >= q.limit {
 		q.limit++
@@ -130,7 +137,8 @@ func (q *hiddenQueue) answered(r *request, now time.Time) {
 func (q *hiddenQueue) timedOut(r *request, now time.Time) {
 	q.run.addTimeout(r)
 	if now.Before(q.until) {
-		// Allow twice the estimate, because lifting the limit too early would fill the queue again.
+		// Prolong the limit on retries by twice the estimated time for this call, because lifting it too early would
+		// overload the procedure again.
 		q.until = q.until.Add(2 * q.pace)
 		q.busyUntil = q.busyUntil.Add(q.pace / 4)
 		if r.retry && now.Sub(q.lastAnswer) > lateLatency {
@@ -138,7 +146,8 @@ func (q *hiddenQueue) timedOut(r *request, now time.Time) {
 		}
 		return
 	}
-	// If no later call has been answered, window.timedOut handles the timeout instead.
+	// Look for an internal queue only if a later call has been answered. Otherwise the general limit on open calls handles
+	// the timeout.
 	if r.inBacklog == nil && q.run.showsQueue(now) {
 		q.pace = min(q.run.last.Sub(q.run.began)/time.Duration(q.run.answers), targetLatency)
 		q.limit = 1

@@ -9,9 +9,9 @@
 // be refused late, but they no longer count against the limit. The other open calls are the backlog. Each answer to a call
 // of the backlog measures how fast the procedure starts calls, and adjusts the limit (window.go).
 //
-// If all calls of the backlog hang, there is no answer to measure. The router then makes single calls beyond the limit,
-// called probes. It also remembers the subjects (Call.Subject) that got no answer, and sends the calls for other subjects
-// first (queue.go). Unanswered subjects are never used as probes, so retrying clients cannot keep a procedure overloaded.
+// If all calls that the limit allows hang, there is no answer to measure. The router then makes single calls beyond the
+// limit, called probes. It also remembers the clients or requests (Call.Subject) that got no answer, and sends the calls for
+// others first (queue.go). Retries are never used as probes, so retrying clients cannot keep a procedure overloaded.
 //
 // A procedure with a cache before its queue does not begin its calls in order. The router notices that only when calls
 // time out, and then bounds the calls of the clients that try again (hiddenqueue.go).
@@ -28,14 +28,14 @@ import (
 const (
 	// checkEvery is how often a waiting call checks whether it is still wanted.
 	checkEvery = time.Second
-	// forgetAfter is how long the measurements of a procedure stay valid without new evidence.
+	// measurementTTL is how long the latency measurements of an authenticator or authorizer stay valid without new evidence.
 	forgetAfter = time.Minute
 )
 
 var (
 	// ErrSilent is returned for a call that was not made because the procedure is not answering earlier calls.
 	ErrSilent = errors.New("earlier calls get no answer")
-	// ErrUnwanted is returned for a call that was not made because Call.Unwanted reported true.
+	// ErrAbandoned is returned for a waiting call that was not made because its answer is no longer needed.
 	ErrUnwanted = errors.New("the answer is no longer needed")
 )
 
@@ -46,8 +46,9 @@ type Call struct {
 	Group string
 	// Subject identifies the client or request that the procedure is to decide on. It is the same when a client retries.
 	Subject string
-	// Proof distinguishes clients that share a Subject. It is used only while another call for that subject is open or
-	// waiting, because a single client may present a new proof with each attempt.
+	// Proof is a credential that tells apart clients with the same Subject, when the router recognizes retries. It is used
+	// only while another call for that subject is open or waiting, because a single client may present a new credential with
+	// each attempt.
 	Proof string
 	// SilenceTimeout is how long the call waits while the procedure answers no call at all. Begin then returns ErrSilent.
 	SilenceTimeout time.Duration

@@ -12,8 +12,8 @@ type procedure struct {
 	hidden hiddenQueue
 	// opened counts the calls that were made.
 	opened uint64
-	// waiting holds the calls that have not been admitted. While backlog is below its limit, these are only retries that are
-	// held back because the procedure was found to queue calls internally.
+	// waiting holds the calls that the router has not made yet. While the limit on open calls is not reached, these are only
+	// retries, held back because the procedure was found to queue calls internally.
 	waiting queue
 	// requests counts the open and the waiting calls.
 	requests int
@@ -28,8 +28,8 @@ type procedure struct {
 	// quietSince is when a call in backlog was last answered, or when backlog became non-empty if that is later.
 	quietSince time.Time
 	lastProbe  time.Time
-	// probeTimer triggers the next probe, a call beyond the limit. It runs while a first attempt is waiting, and is nil
-	// until first needed.
+	// probeTimer triggers the next probe: a call beyond the concurrency limit, which tests whether the procedure still
+	// answers. It runs while a call other than a retry is waiting, and is nil until first needed.
 	probeTimer *time.Timer
 }
 
@@ -112,8 +112,8 @@ func (p *procedure) end(r *request, answered, canceled bool) {
 	p.leave(r, now)
 }
 
-// overtake removes the calls that were made before answered from p.backlog, since the procedure must have started them. It
-// returns their number.
+// removeEarlierFromBacklog removes the calls made before the given answered call from the list of calls that may still be
+// queued inside the procedure. The procedure must have started them. It returns their number.
 func (p *procedure) overtake(answered *request) int {
 	overtaken := 0
 	for p.backlog.first() != answered {
@@ -158,8 +158,8 @@ func (p *procedure) leave(r *request, now time.Time) {
 	p.scheduleProbe(now)
 }
 
-// refuse reports whether r should fail, because it is still waiting and the procedure has answered nothing for timeout. If
-// so, it records r's subject as unanswered.
+// refuseIfSilent reports whether r should fail, because it is still waiting and the procedure has answered nothing for the
+// given timeout. If so, the next call for the same client or request counts as a retry.
 func (p *procedure) refuse(r *request, timeout time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -190,7 +190,7 @@ func (p *procedure) scheduleProbe(now time.Time) {
 	}
 }
 
-// probe opens one call beyond the limit, if that is due.
+// probe admits one call beyond the concurrency limit, if that is due, to test whether the procedure still answers.
 func (p *procedure) probe() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -18,11 +18,11 @@ const (
 
 var subjectSeed = maphash.MakeSeed()
 
-// request is a call from Begin to its end. The lock of its procedure guards it.
+// request is the state of one waiting or open call to an authenticator or authorizer. The procedure's mutex guards it.
 type request struct {
 	group string
-	// subjectHash is the hash of Call.Subject, and proofHash the hash of subject and proof. subject is whichever of the two
-	// is used to recognize retries; see Call.Proof.
+	// subjectHash identifies the client or request that the call is about, and proofHash also covers the client's
+	// credential. subject is whichever of the two is used to recognize retries; see Call.Proof.
 	subject, subjectHash, proofHash uint64
 	// retry is true if, when this call arrived, the previous call for the same client or request had got no answer.
 	retry bool
@@ -36,8 +36,8 @@ type request struct {
 	// inArrivals and inBacklog are the request's elements in queue.arrivals and procedure.backlog, or nil.
 	inArrivals, inBacklog *list.Element
 
-	// began is when the call was admitted. position is the length of procedure.backlog at that time, including the call, and
-	// limit is the backlog's limit at that time.
+	// began is when the call was admitted. position is how many calls, including this one, may then have been queued inside
+	// the procedure. limit is the most that were allowed at that time.
 	began           time.Time
 	position, limit int
 }
@@ -62,12 +62,12 @@ func (l *requestList) last() *request  { return l.Back().Value.(*request) }
 type queue struct {
 	// unanswered holds the clients or requests (Call.Subject) whose last call got no answer.
 	unanswered subjectSet
-	// fresh holds the first attempts, and repeated the retries. Removed requests stay in both until they are popped or
-	// compacted away.
+	// firstAttempts and retries hold the waiting calls. Removed requests stay in both until they are popped or compacted
+	// away.
 	fresh, repeated fair.Queues[*request]
 	// arrivals lists the waiting first attempts, oldest first.
 	arrivals requestList
-	// waiting counts the live requests in fresh and repeated, and removed counts the removed requests still stored there.
+	// waiting counts the live requests in the queue, and removed counts those that were removed but are still stored.
 	waiting, removed int
 	// probeInOrder is true if popProbe next returns the head of the queue, and false if it returns the newest call.
 	probeInOrder bool
@@ -101,11 +101,13 @@ func (q *queue) pop() *request {
 	}
 }
 
-// hasProbe reports whether a first attempt is waiting. Only first attempts may be sent beyond the limit, as probes.
+// hasProbe reports whether a call other than a retry is waiting. Only such a call may be sent beyond the concurrency limit,
+// to test whether the procedure still answers.
 func (q *queue) hasProbe() bool { return q.arrivals.Len() > 0 }
 
-// popProbe removes and returns a first attempt; hasProbe must be true. It alternates between the head of the queue and the
-// newest call, which is the least likely to resemble the hanging calls.
+// popProbe removes and returns a call with which to test a procedure whose open calls all hang. It alternates between the
+// head of the queue and the newest call, which is the least likely to resemble the hanging calls. It never returns a retry;
+// hasProbe must be true.
 func (q *queue) popProbe() *request {
 	inOrder := q.probeInOrder
 	q.probeInOrder = !inOrder
@@ -138,7 +140,7 @@ func (q *queue) release(r *request) {
 	}
 }
 
-// subjectSet is a set of hashed subjects that drops its older half when it is full.
+// subjectSet is a set of hashes that identify clients or requests. It drops its older half when it is full.
 type subjectSet struct{ newer, older map[uint64]struct{} }
 
 func (s *subjectSet) add(subject uint64) {

@@ -9,7 +9,7 @@ import (
 const (
 	initialLimit = 16
 	maxLimit     = 1 << 16
-	// maxGrowth is the factor by which one round of answers raises the limit at most.
+	// maxGrowth is the largest factor by which the limit on open calls grows in one round trip.
 	maxGrowth = 2
 	// targetLatency is the time within which the procedure should answer all calls that are queued inside it. Calls time out
 	// after 5 s.
@@ -32,18 +32,20 @@ const (
 // procedure starts within targetLatency. That rule alone would throttle a procedure that is slow but has no queue. With a
 // queue, latency grows with position, so the limit also doubles as long as latency does not grow.
 type window struct {
-	// limit is the allowed length of the backlog, between 1 and maxLimit.
+	// limit is how many open calls may be waiting inside the procedure, between 1 and maxLimit.
 	limit float64
 	// confirmed is when an answer last showed that the procedure can handle at least half of limit.
 	confirmed time.Time
 	// lastLate is when an answer last took longer than lateLatency because of queueing.
 	lastLate time.Time
-	// overloaded is when a call last timed out because of queueing. For forgetAfter from then on, late answers lower the
-	// limit and prolong that period, and above half of ceiling the limit grows by only one per round trip. An answer that
-	// overtakes many calls still raises it at once. ceiling is the longest backlog that the procedure could answer in time.
+	// overloadedAt is when a call last timed out because of queueing. For measurementTTL from then on, the limit on open
+	// calls is adjusted cautiously. Answers near the timeout lower it, and prolong that period. Above half of
+	// maxTimelyBacklog, the most queued calls that the procedure could answer in time, it grows by only one per round trip.
+	// An answer that overtakes many calls still raises it at once.
 	overloaded time.Time
 	ceiling    float64
-	// latest holds the latency of the last answer, or 0, indexed by the bit length of the call's position in the backlog.
+	// latencyByPosition holds the latest latency, or 0, for each range of queue lengths that a call has met at the
+	// procedure. The index is the bit length of the call's position in that queue.
 	latest [bits.UintSize + 1]time.Duration
 	// afterTimeout is true from a timeout until the next answer, which may have been delayed by the calls that timed out.
 	afterTimeout bool
@@ -54,7 +56,8 @@ type window struct {
 // measurement holds the latency of an answered call, and the call's position in the backlog when it was made.
 type measurement struct {
 	position int
-	// overtaken is the number of earlier calls that were still in the backlog.
+	// overtaken is the number of earlier, unanswered calls that were assumed to be queued inside the procedure until this
+	// answer.
 	overtaken int
 	took      time.Duration
 }
@@ -73,8 +76,8 @@ func (w *window) measure(m measurement, now time.Time) {
 	if w.isOverloaded(now) && w.limit >= w.ceiling/2 && m.overtaken < initialLimit {
 		growth = min(growth, 1+1/w.limit)
 	}
-	// Grow by one share for the answered call and for each call that it overtook, so that the full growth takes a full round
-	// of answers.
+	// Raise the limit by one increment for the answered call, and one for each earlier call that it overtook. The limit thus
+	// grows by the whole factor only after a full round of answers.
 	raised := w.limit + (growth-1)*float64(1+m.overtaken)
 	w.limit = max(w.limit, min(raised, justified))
 	if 2*justified >= w.limit {
@@ -112,9 +115,10 @@ func (w *window) showsQueue(m measurement) bool {
 
 // timedOut lowers the limit for a call that got no answer.
 //
-// Late answers alone may be slow refusals, and timeouts alone may be hanging calls. Both together mean overload, and the
-// limit falls to the number of calls that the procedure starts within targetLatency. In addition, if no later call has been
-// answered (inBacklog), the limit falls to half of limitAtBegin, since the procedure may have stalled.
+// Answers near the timeout alone may be slow refusals, and timeouts alone may be hanging calls. Both together mean overload,
+// and the limit falls to the number of calls that the procedure starts within targetLatency. inBacklog is true if no later
+// call has been answered. The procedure may then have stalled, so the limit also falls to half of its value when the call
+// began.
 func (w *window) timedOut(limitAtBegin int, inBacklog bool, now time.Time) {
 	if now.Sub(w.lastLate) <= targetLatency && w.pace > 0 {
 		w.overloaded = now

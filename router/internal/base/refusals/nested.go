@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// IsMarked reports whether an error has the keyword argument [Mark], by which a router states that the call was not
+// IsMarked reports whether an error has the keyword argument [NotExecutedKey], by which a router states that the call was not
 // executed.
 func IsMarked(payload wamp.Payload) bool {
 	_, found := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Get(Mark)

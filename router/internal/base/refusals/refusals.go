@@ -4,7 +4,7 @@
 // the handler has done part of its work. So the caller's own router marks its refusals with a keyword argument, which,
 // unlike ERROR.Details, every library shows to the program.
 //
-// A callee's library forwards that keyword argument, the [Mark], with the error of a nested call. Therefore each error that
+// A callee's library forwards that keyword argument, the [NotExecutedKey], with the error of a nested call. Therefore each error that
 // enters a router, from a callee or from another router, goes through [PassedOn], so that it cannot claim that the outer
 // call was not executed. Only the caller's router adds the mark, so routers of other releases cannot cause a false mark.
 package refusals
@@ -33,7 +33,7 @@ const (
 	causeKey = "cause"
 )
 
-// notExecutedKwargs holds the keyword arguments {Mark: true} in MessagePack, which state that a call was not executed. It is never
+// notExecutedKwargs holds the keyword arguments {NotExecutedKey: true} in MessagePack, which state that a call was not executed. It is never
 // modified.
 var notExecutedKwargs = wamp.MustDict(wamp.MessagePack, map[string]any{Mark: true}).Raw
 
@@ -43,7 +43,7 @@ func HasURI(uri string) bool {
 }
 
 // Payload returns the arguments of the error for a call that no callee has executed. If uri is one with which routers refuse
-// calls, they include the keyword argument [Mark], which tells the caller that the call has not run.
+// calls, they include the keyword argument [NotExecutedKey], which tells the caller that the call has not run.
 func Payload(uri, text string) wamp.Payload {
 	list := msgp.AppendArrayHeader(make([]byte, 0, 1+msgp.StringPrefixSize+len(text)), 1)
 	payload := wamp.Payload{Format: wamp.MessagePack, Args: msgp.AppendString(list, strings.ToValidUTF8(text, "\uFFFD"))}
@@ -54,7 +54,7 @@ func Payload(uri, text string) wamp.Payload {
 }
 
 // PassedOn converts a callee's error to the error that the caller receives. A callee may forward a router's refusal of a
-// nested call, whose keyword argument [Mark] means "not executed". That is false for the outer call. So the URI becomes
+// nested call, whose keyword argument [NotExecutedKey] means "not executed". That is false for the outer call. So the URI becomes
 // wamp.error.runtime_error, because callers that check only the URI would repeat the call. A timeout keeps its URI, and only
 // loses the keyword argument. Other errors are returned unchanged.
 func PassedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {

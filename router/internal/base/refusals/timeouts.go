@@ -3,14 +3,14 @@ package refusals
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
 // TimedOut returns the arguments of wamp.error.timeout for a call that has reached no callee. They include the keyword
-// argument [Mark], which states that the call was not executed.
+// argument [NotExecutedKey], which states that the call was not executed.
 func TimedOut(text string) wamp.Payload {
 	payload := Payload(wamp.ErrTimeout, text)
 	payload.Kwargs = notExecutedKwargs
 	return payload
 }
 
-// withoutMark removes the keyword argument [Mark], which states that a call was not executed, from an error's payload.
+// withoutMark removes the keyword argument [NotExecutedKey], which states that a call was not executed, from an error's payload.
 func withoutMark(payload wamp.Payload) wamp.Payload {
 	kwargs := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}
 	_, found := kwargs.Get(Mark)

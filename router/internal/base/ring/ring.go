@@ -23,9 +23,9 @@ type Ring[K ~uint64, V any] struct {
 	newest     K   // an upper bound of the ids that were moved from the ring to the map
 	count      int // number of used entries
 	puts       int // calls of Put since obsolete values were last removed
-	due        int // the value of puts at which obsolete values are removed again
-	// Forget reports whether a value is obsolete. Such values need not be removed, because their entries are reused. Forget
-	// may be nil.
+	due        int // calls of Put after which obsolete values are removed again
+	// IsObsolete reports whether a value is no longer needed. Such values need not be removed, because their entries are
+	// reused. The field may be nil.
 	Forget func(V) bool
 }
 
@@ -34,7 +34,7 @@ type ringEntry[K ~uint64, V any] struct {
 	value V
 }
 
-// Put stores v under id. The id must be unused, or r.Forget must be true for its value.
+// Put stores v under id. The id must be unused, or r.IsObsolete must be true for its value.
 func (r *Ring[K, V]) Put(id K, v V) {
 	r.puts++
 	for {
@@ -75,8 +75,8 @@ func (r *Ring[K, V]) makeRoom(id K) {
 	r.count--
 }
 
-// sweep removes the values for which r.Forget is true. It visits all entries, so the next sweep is due only after a
-// proportional number of calls of Put.
+// sweep removes the obsolete values. It visits all entries, so the next sweep is due only after a proportional number of
+// calls of Put.
 func (r *Ring[K, V]) sweep() {
 	for i := range r.entries {
 		if s := &r.entries[i]; s.id != 0 && r.Forget(s.value) {
@@ -158,7 +158,7 @@ func (r *Ring[K, V]) Oversized() bool {
 	return len(r.entries) > maxIdleEntries || len(r.stragglers) > maxIdleEntries
 }
 
-// Len returns the number of values, including obsolete values for which r.Forget is true.
+// Len returns the number of values, including obsolete values that have not been removed yet.
 func (r *Ring[K, V]) Len() int { return r.count + len(r.stragglers) }
 
 // All iterates over the values in no particular order. The ring must not change meanwhile.

@@ -25,7 +25,7 @@ type Semaphore struct {
 	permits Permits
 }
 
-// Take waits for a permit if bytes is at least Large. Call done to release it.
+// Take waits for a permit if bytes is at least LargeMessageSize. Call done to release it.
 func (t *Semaphore) Take(bytes int) (done func()) {
 	if bytes < Large {
 		return func() {}

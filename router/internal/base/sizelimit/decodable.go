@@ -15,7 +15,8 @@ const (
 	maxAnswerBytes  = 256 << 10
 )
 
-// ErrAnswer is wrapped by the errors of DecodeAnswer.
+// ErrUnreadableAnswer is wrapped by the errors for an authenticator's or authorizer's result that is too large or cannot be
+// decoded.
 var ErrAnswer = errors.New("its answer cannot be read")
 
 // DecodeExtra decodes the authextra of HELLO or the Extra of AUTHENTICATE. limits.handshakeSize bounds their size.

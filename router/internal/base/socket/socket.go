@@ -20,8 +20,8 @@ type Socket struct {
 	write transfer
 	tls   *tlsWriter // nil unless conn is a tls.Conn on top of the result of BelowTLS
 
-	// BeforeWait, when set, is called by Read before it waits because no data has arrived. Only
-	// unencrypted sockets that are Direct call it.
+	// BeforeWait, when set, is called by Read before it waits because no data has arrived. Only unencrypted sockets that are
+	// read with raw system calls call it.
 	BeforeWait func()
 }
 

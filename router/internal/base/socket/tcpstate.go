@@ -10,7 +10,7 @@ import (
 type TCPState struct {
 	// Segments and Received count the segments and the bytes that have arrived.
 	Segments, Received uint32
-	// Progress changes when the peer acknowledges data, in order or selectively.
+	// Progress is a counter that changes whenever the peer acknowledges data, in order or selectively.
 	Progress uint32
 	// Acked counts the bytes that the peer has acknowledged in order.
 	Acked uint64

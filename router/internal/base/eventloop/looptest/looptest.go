@@ -19,7 +19,7 @@ import (
 // tests without one.
 func Enabled() bool { return eventloop.Supported && os.Getenv("ROUTER_TEST_EVENT_LOOP") != "off" }
 
-// checkEvery is how often loops are checked. Shorter waits are missed.
+// checkEvery is how often the event loops are checked for blocked goroutines. Shorter blocking is missed.
 const checkEvery = 20 * time.Millisecond
 
 // waiting matches the stack of a goroutine that waits for something other than a lock or a processor.
@@ -68,7 +68,7 @@ func (m Main) Run() int {
 	return code
 }
 
-// TakeWaits returns the stacks of the waits that were found since its last call.
+// TakeWaits returns the stacks of the goroutines that were found blocked inside an event loop since its last call.
 func TakeWaits() []string {
 	mu.Lock()
 	defer mu.Unlock()

@@ -46,7 +46,8 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 	if a.Extra, err = sizelimit.DecodeExtra(hello.AuthExtra); err != nil {
 		return nil, fmt.Errorf("HELLO.Details.authextra cannot be read: %w", err)
 	}
-	// This key is meant for the router, and an authenticator may accept only string values.
+	// The authextra key that announces support for moves between routers is not meant for the authenticator, which may
+	// accept only string values.
 	if a.Extra[move.AbleKey] == true {
 		delete(a.Extra, move.AbleKey)
 	}

@@ -16,10 +16,10 @@ import (
 // call to the authenticator.
 const maxSilence = 5 * time.Second
 
-// permitWaiter returns a client's auth.Attempt.AwaitTurn: a function that waits for a permit to call the authenticator.
-// Realms that share an authenticator get permits round-robin. A session's handshake timeout is suspended during the wait,
-// but an HTTP request keeps its deadline. ticket points to the client's answer to a challenge, and is empty until the client
-// has answered.
+// permitWaiter returns a function that blocks until a client's log-in may call the authenticator, whose concurrent calls are
+// limited (auth.Attempt.AwaitTurn). Realms that share an authenticator are served round-robin. A session's handshake timeout
+// is suspended during the wait, but an HTTP request keeps its deadline. ticket points to the client's answer to a challenge,
+// and is empty until the client has answered.
 func (g *Gate) permitWaiter(s *session.Session, hello *session.Hello, ticket *string) func(context.Context, string, string) (context.Context, func(bool), error) {
 	return func(ctx context.Context, realm, procedure string) (context.Context, func(bool), error) {
 		call := opencalls.Call{

@@ -26,9 +26,9 @@ func (g *Gate) admitAgainAfterKill(a *attempt, realm string, admit func() (auth.
 	return identity, err
 }
 
-// applyLaterKills ends the HTTP request of s if a session kill, such as wamp.session.kill_by_authid, has selected its client
-// during the log-in. since is the last kill that is already accounted for. The check runs when the context admission ends.
-// By then the realm tracks the request, so later kills reach it directly.
+// applyLaterKills ends the HTTP request of s if a call such as wamp.session.kill_by_authid has targeted its client during
+// the log-in. The parameter since marks the last kill that is already accounted for. The check runs when the given context
+// ends. By then the realm tracks the request, so later kills reach it directly.
 func applyLaterKills(admission context.Context, s *session.Session, in *httpapi.Realm, since *realms.KillMark) {
 	context.AfterFunc(admission, func() {
 		if _, killed := since.LaterKill(in.Name, &s.Identity); killed {

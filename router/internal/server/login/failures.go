@@ -63,8 +63,8 @@ func (g *failedLogins) source(peer net.Addr, realm, authID string) (loginSource,
 	return loginSource{network, maphash.Comparable(g.seed, [2]string{realm, authID})}, network.IsValid()
 }
 
-// pause slows down parallel guesses of a password. It waits for challengePause if at least maxDelayedAnswers failed log-ins
-// with the address and authid in who are still waiting for their delayed answers.
+// pause slows down parallel guesses of a password. It sleeps briefly if many failed log-ins (maxDelayedAnswers) from the
+// same address and authid are still waiting for their delayed refusals.
 func (g *failedLogins) pause(ctx context.Context, who loginSource) {
 	g.mu.Lock()
 	count := g.bySource[who]
@@ -101,7 +101,8 @@ func (g *failedLogins) add(ctx context.Context, who loginSource, now time.Time) 
 	return delay
 }
 
-// delay blocks for d or until ctx ends, and meanwhile counts one delayed refusal for who.
+// delay holds back the refusal of a failed log-in for d, or until ctx ends. Meanwhile it counts the refusal as pending for
+// the given address and authid.
 func (g *failedLogins) delay(ctx context.Context, who loginSource, d time.Duration) {
 	if d <= 0 {
 		return

@@ -26,7 +26,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Config configures a Gate. router.Config describes AuthenticatorWait and PromptRefusals.
+// Config configures the authentication of clients. AuthenticatorWait is how long a client waits for an authenticator that is
+// not registered. PromptRefusals turns off the delay after repeated failed log-ins.
 type Config struct {
 	Realms  *realms.Set
 	Log     *clientlog.Log

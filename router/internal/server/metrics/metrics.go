@@ -44,8 +44,8 @@ type Collector struct {
 	JobProgress func() []view.JobProgress
 	Vacancies   func() []view.Vacancy
 
-	// ownTraffic maps each called procedure of a large service to whether it got its own spec.traffic series in the last
-	// scrape.
+	// hasOwnTrafficSeries records, for the procedures of services with many procedures, whether the last scrape reported
+	// each one's spec.traffic metrics separately, and not in the service's sum.
 	ownTraffic atomic.Pointer[map[cluster.ProcedureKey]bool]
 }
 

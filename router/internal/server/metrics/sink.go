@@ -30,8 +30,8 @@ type sink struct {
 	// realms holds the served realms, sorted by name. deleted holds the names of deleted realms, which get no series.
 	realms  []*realms.Realm
 	deleted map[string]bool
-	// share is the number of Prometheus series that one scrape reserves for each realm. used maps a realm's name to the part
-	// of its share that it has used.
+	// seriesPerRealm is the number of Prometheus series that one scrape reserves for each realm. used maps a realm's name to
+	// how many of them it has used.
 	share int
 	used  map[string]int
 	// spare is the number of Prometheus series that are left for realms that have used up their reserved series.
@@ -71,8 +71,8 @@ func (s *sink) counter(d *prometheus.Desc, v uint64, labels ...string) {
 	s.out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(v), labels...)
 }
 
-// forRealm returns a sink that counts series against the share of realm, and prefixes their label values with realm and
-// labels.
+// forRealm returns a sink whose series count against the given realm's limit of series. Their label values begin with the
+// realm's name and the given labels.
 func (s *sink) forRealm(realm string, labels ...string) realmSink {
 	return realmSink{all: s, labels: slices.Clip(append([]string{realm}, labels...))}
 }

@@ -33,7 +33,7 @@ type entryTotals struct {
 	took                        latency.Counts
 }
 
-// trafficTotals maps the field instances of each entry of spec.traffic to the totals of its calls.
+// trafficTotals maps each entry of spec.traffic, identified by its "instances" value, to the totals of its calls.
 type trafficTotals map[string]*entryTotals
 
 func totalsOf(entries iter.Seq2[string, *dealer.ServedCounts]) trafficTotals {
@@ -88,8 +88,8 @@ type calledProcedure struct {
 }
 
 // collectTraffic emits series for each entry of spec.traffic even before its first call, so that Prometheus sees a canary's
-// first error as an increase. Large services are emitted by finish, which must be called after the other series of
-// procedures.
+// first error as an increase. The returned function emits the series of services with many procedures. Call it after the
+// other series of procedures.
 func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (finish func()) {
 	services := map[string]*largeService{} // a value is nil if not even the service's summed series fit in the scrape
 	var called []calledProcedure
@@ -129,9 +129,9 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 	}
 }
 
-// collectCalled emits spec.traffic series for each procedure in called that fits in the scrape. The calls of the other
-// procedures are added to one sum for each service, its remainder. Procedures that had series in the last scrape come first,
-// because moving their calls to the remainder would look like new calls. Procedures in the remainder stay there, or its
+// collectCalledProcedures emits spec.traffic series for as many of the given procedures as the scrape's limit allows. The
+// calls of the others are added to one sum for each service. Procedures that had their own series in the last scrape come
+// first, because moving their calls into the sum would look like new calls. Procedures in the sum stay there, or its
 // counters would fall.
 func (r *Collector) collectCalled(out *sink, called []calledProcedure) {
 	var before map[cluster.ProcedureKey]bool

@@ -64,8 +64,8 @@ func (r *Set) hasSessionLimit(s *session.Session) bool {
 	return r.sessionCaps[s.Realm] > 0
 }
 
-// checkSessionCap returns a refusal if the realm has reached its limit of sessions. replaces exempts a session that replaces
-// another at a stopping router. Called with mu held.
+// checkSessionCap returns a refusal if the realm has reached its limit of sessions. If replaces is true, the session is
+// exempt, because it replaces the client's session at a stopping router. Called with mu held.
 func (r *Set) checkSessionCap(in *Realm, replaces bool) *session.Refusal {
 	most := r.sessionCaps[in.Name]
 	if most == 0 || replaces || in.sessions+r.marks(in, waitingMarks).SessionsElsewhere()+in.Cluster.SessionsElsewhere() < most {

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// waveEvery is the time between two waves, the batches in which sessions are told to reconnect.
+	// drainBatchInterval is the time between two batches of sessions that are told to reconnect.
 	waveEvery = 50 * time.Millisecond
 	// minWave is the smallest batch of sessions that are told to reconnect together, so that a router with few sessions
 	// drains quickly.
@@ -19,9 +19,9 @@ const (
 	pollEvery = 5 * time.Millisecond
 )
 
-// SendAway closes all sessions in waves, each when it has no open calls or when ctx ends. Sessions with a job or with open
-// calls begin to wind down in the first waves. Idle sessions are spread over up to half of the time until the deadline, so
-// that they do not all log in at the other routers together, and the last of them still has time for its calls.
+// DrainSessions closes all sessions in batches, each session when it has no open calls or when ctx ends. Sessions with a job
+// or with open calls begin to wind down in the first batches. Idle sessions are spread over up to half of the time until the
+// deadline, so that they do not all log in at the other routers together, and the last of them still has time for its calls.
 func (r *Set) SendAway(ctx context.Context) {
 	var working, idle []*handler
 	for _, h := range r.all() {
@@ -47,8 +47,8 @@ func (h *handler) goAway(ctx context.Context) {
 	h.session.GoAway()
 }
 
-// sendInWaves calls send for each session in a goroutine of its own, in at most the given number of waves, and
-// waits for all of them.
+// closeInBatches calls send for each session in a goroutine of its own, and waits for all of them. It spreads the starts
+// over time; waves is the maximum number of batches.
 func sendInWaves(ctx context.Context, sessions []*handler, waves int, send func(*handler, context.Context)) {
 	var leaving sync.WaitGroup
 	defer leaving.Wait()

@@ -55,7 +55,7 @@ func newExpiry(identity *auth.Identity) *expiry {
 	return &expiry{identity: identity}
 }
 
-// scheduleExpiry starts the timer for the newest token. Called with expiry.mu held.
+// scheduleExpiry starts the timer that closes the session before its newest token expires. Called with h.expiry.mu held.
 func (h *handler) scheduleExpiry() {
 	e := h.expiry
 	token := e.identity

@@ -11,14 +11,14 @@ import (
 )
 
 // When a client moves away from a stopping router, its waiting calls are handed back: the router refuses them, and the
-// client repeats them in its new session. This file has both routers' parts of that. The calls' waiting times (ages), which
-// preserve their positions in the queue, travel in a record that is replicated to all routers (marks.go). The stopping
-// router adds the record before it removes the old session from the session list. It removes the record when the new
-// session's router has removed its own entry in successorMarks.
+// client repeats them in its new session. This file has both routers' parts of that. The calls' waiting times, which
+// preserve their positions in the queue, travel in a record that is replicated to all routers (moverecords.go). The stopping
+// router adds that record before it removes the old session from the session list. It removes the record when the new router
+// has withdrawn its announcement of the new session (successorRecords).
 
 // handBackCalls refuses the session's calls that have reached no callee, so that the client repeats them at another router,
-// and returns their ages. The client must have stopped sending new calls. A call that a callee has declined or lost is not
-// handed back, and gets up to waitingCallsWait to reach a callee.
+// and returns how long they have waited. The client must have stopped sending new calls. A call that a callee has declined
+// or lost is not refused, and gets up to waitingCallsWait to reach a callee.
 func (h *handler) handBackCalls() []ages.Call {
 	// Wait twice, because other routers may still return calls to this router's queue: first the calls that were sent
 	// without a credit (permission from the callee's router), and then those sent with the last credit.

@@ -36,7 +36,7 @@ func (h host) Event(name string, e *cluster.Event) cluster.Waiter {
 	return nil
 }
 
-// Meta implements cluster.Host.
+// Meta implements cluster.Host. It passes a meta event of the cluster to the realm's meta API.
 func (h host) Meta(e *cluster.MetaEvent) { h.withRealm(e.Realm, func(r *Realm) { r.meta.Event(e) }) }
 
 // WantsMeta reports whether this router needs a realm's meta events of the given kind. It returns true for a realm that this
@@ -46,7 +46,7 @@ func (h host) WantsMeta(name string, kind cluster.MetaKind) bool {
 	return realm == nil || realm.meta.NeedsMetaEvents(kind)
 }
 
-// Message implements cluster.Host.
+// Message implements cluster.Host. It handles a message that a router has sent about one of this router's sessions.
 func (h host) Message(name string, session wamp.ID, message []byte) {
 	h.withRealm(name, func(r *Realm) { r.meta.Message(session, message) })
 }
@@ -60,17 +60,18 @@ func (h host) Revoke(name string, session, registration wamp.ID) {
 	h.withRealm(name, func(r *Realm) { r.meta.Revoke(session, registration, wamp.ErrProcedureAlreadyExists) })
 }
 
-// Kept implements cluster.Host.
+// Kept implements cluster.Host. It yields the realm's retained events and event history, for another router.
 func (h host) Kept(name string, yield func(*cluster.Event) bool) {
 	h.withRealm(name, func(r *Realm) { r.Broker.Kept(yield) })
 }
 
-// Keep implements cluster.Host.
+// Keep implements cluster.Host. It stores a retained event or a history event from another router.
 func (h host) Keep(name string, e *cluster.Event) {
 	h.withRealm(name, func(r *Realm) { r.Broker.Keep(e) })
 }
 
-// Changed implements cluster.Host.
+// Changed implements cluster.Host. It passes on that a procedure's callees have changed or, with an empty key, the set of
+// routers.
 func (h host) Changed(key cluster.ProcedureKey) {
 	if key == (cluster.ProcedureKey{}) {
 		for realm := range h.All {
@@ -83,14 +84,15 @@ func (h host) Changed(key cluster.ProcedureKey) {
 // ObservePeers implements nodehost.PeerObserver. It keeps live, a function that lists the other routers, for later use.
 func (h host) ObservePeers(live func() []*registry.Member) { h.LivePeers = live }
 
-// ReceiveNote implements nodehost.NoteReceiver. It passes a message from another router's Node.SendNote to Config.Notes.
+// ReceiveNote implements nodehost.NoteReceiver. It passes a diagnostic message from another router to the configured
+// callback, if there is one.
 func (h host) ReceiveNote(from *registry.Member, content string) {
 	if h.Notes != nil {
 		h.Notes(from, content)
 	}
 }
 
-// Pending implements cluster.Host.
+// Pending implements cluster.Host. It calls f for each unanswered call at a callee of this router.
 func (h host) Pending(f func(cluster.Callee, cluster.Caller)) {
 	for _, session := range h.all() {
 		session.dealer.Pending(func(c cluster.Caller) { f(session.dealer, c) })

@@ -43,7 +43,8 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch rules := in.Access.Load(); {
-	// The drain has already listed the sessions that it closes gracefully, so it would cut off the calls of a later session.
+	// A draining router refuses new sessions. It has already chosen the sessions that it closes gracefully, and would cut
+	// off the calls of any later one.
 	case r.Refusing.Load():
 		return nil, session.Stopping()
 	case rules == nil:
@@ -96,8 +97,8 @@ func (r *Set) sessionsElsewhere(in *Realm, authID string, limit int, succeeds *s
 		}
 		return n < limit
 	}
-	// First count the new sessions of moving clients that are not in the session list yet. Such a session is added to the
-	// list before its entry in waitingMarks is removed, so this order cannot miss it.
+	// First count the sessions of clients that are moving between routers, and are not in the session list yet. Such a
+	// session enters the list before its temporary record is removed, so this order cannot miss it.
 	r.marks(in, waitingMarks).SessionsOf(authID, count)
 	in.Cluster.SessionsOf(authID, count)
 	return n

@@ -24,7 +24,8 @@ import (
 // logouts applies wamp.session.kill_by_authid and similar calls to clients that log in with a session cookie, even during
 // the log-in.
 type logouts struct {
-	// last is the tail of the linked list of kills, and is never nil. It is written with mu held.
+	// last is the newest entry in the linked list of session kills that this router has received. It is never nil, and is
+	// written with mu held.
 	last atomic.Pointer[KillMark]
 
 	mu sync.Mutex
@@ -33,8 +34,8 @@ type logouts struct {
 	sessions map[principalKey]map[*handler]struct{}
 }
 
-// KillMark is a position in the sequence of session kills that this router has received. The sequence is linked only
-// forward, so a kill uses memory only while a log-in holds an earlier mark.
+// KillCheckpoint is a position in the sequence of session kills, such as wamp.session.kill_by_authid, that this router has
+// received. The sequence is linked only forward, so a kill uses memory only while a log-in holds an earlier checkpoint.
 type KillMark struct {
 	realm string
 	kill  broker.Eviction
@@ -45,8 +46,8 @@ type KillMark struct {
 // afterwards.
 func (r *Set) MarkKills() *KillMark { return r.logouts.last.Load() }
 
-// LaterKill returns the first session kill after m that applies to the client who in realm, and reports whether there is
-// one.
+// LaterKill returns the first session kill after the checkpoint m that targets the given realm and identity, and reports
+// whether there is one.
 func (m *KillMark) LaterKill(realm string, who *auth.Identity) (broker.Eviction, bool) {
 	for at := m.next.Load(); at != nil; at = at.next.Load() {
 		if at.realm == realm && cmp.Or(at.kill.AuthID, who.AuthID) == who.AuthID && cmp.Or(at.kill.AuthRole, who.Role.Name) == who.Role.Name {

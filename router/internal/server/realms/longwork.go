@@ -28,8 +28,8 @@ type leavingCallee struct {
 	since      time.Time
 	handsOver  bool
 	reported   map[longcalls.Procedure]bool
-	// ending and endless are the IDs of the invocations that do not delay closing the session: those with duringHandover:
-	// End, and streaming calls that are assumed never to finish. classifyInvocations updates both.
+	// endedByPolicy and endlessStreams hold the IDs of the invocations that do not delay closing the session: those with
+	// duringHandover: End, and streaming calls that are assumed never to finish. classifyInvocations updates both.
 	ending, endless map[wamp.ID]bool
 }
 
@@ -42,8 +42,8 @@ func (h *handler) newLeavingCallee(s departure.Session, deadline time.Time) *lea
 	return l
 }
 
-// classifyInvocations finds the open invocations that must not delay closing the session, and stores them in l.ending and
-// l.endless. It starts a handover to a standby if a long invocation has duringHandover: Overlap.
+// classifyInvocations finds the open invocations that must not delay closing the session, and stores their IDs in l. It
+// starts a handover to a standby if a long invocation has duringHandover: Overlap.
 func (l *leavingCallee) classifyInvocations() {
 	h := l.handler
 	work := h.dealer.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Time{})

@@ -7,23 +7,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// While a client moves between routers, other routers need facts about its sessions that clients must not see. A mark is
-// such a fact: a key paired with a session ID. It is stored as a session record in a hidden realm, whose name is not a valid
-// URI, so no client can join or list that realm. Routers of every release replicate session records, and drop them when the
-// router that wrote them is lost.
+// While a client moves between routers, other routers need facts about its sessions that clients must not see. A move record
+// is such a fact: a key paired with a session ID. It is stored as a session record in a hidden realm, whose name is not a
+// valid URI, so no client can join or list that realm. Routers of every release replicate session records, and drop them
+// when the router that wrote them is lost.
 
-// markKind is a suffix for a realm's name. Together they name the hidden realm that stores one kind of marks, the replicated
-// records about moving sessions.
+// moveRecordKind is a kind of replicated record about clients that move between routers. Appended to a realm's name, it
+// names the hidden realm that stores these records.
 type markKind string
 
 const (
-	// waitingMarks record, by authid, each new session of a moving client that is not in the session list yet. They count
-	// toward the limits of sessions.
+	// unlistedSessionRecords list, by authid, the new sessions of clients that are moving between routers, until they enter
+	// the session list. They count toward the limits of sessions.
 	waitingMarks markKind = " waiting"
 	// successorMarks map the ID of a moving client's old session to the ID of its new session.
 	successorMarks markKind = " successors"
-	// movingMarks record the ID of each session that may be missing from the session list while its client moves between
-	// routers. They show other routers that the session is open.
+	// movingSessionRecords hold the ID of each session that may be missing from the session list while its client moves
+	// between routers. They show other routers that the session is open.
 	movingMarks markKind = " moving"
 	// ageMarks map the ID of a moving client's new session to the time that each call it will repeat has already waited at
 	// the old router.
@@ -32,8 +32,8 @@ const (
 
 func markKey(session wamp.ID) string { return strconv.FormatUint(uint64(session), 10) }
 
-// marks returns the hidden realm that stores one kind of marks for the realm in. Marks are replicated records about moving
-// sessions.
+// moveRecordRealm returns the hidden realm that stores one kind of replicated records about the given realm's clients that
+// move between routers.
 func (r *Set) marks(in *Realm, kind markKind) *cluster.Realm {
 	name := in.Name + string(kind)
 	r.CountList(name, 0) // creates a memory budget, by which Forget later finds this realm
@@ -53,7 +53,8 @@ func (h *handler) markWith(kind markKind, key string, details []byte) (remove fu
 	return func() { h.set.Node.CloseSession(id) }
 }
 
-// marked returns the IDs of the sessions, at any router, that have published a record of kind under key with handler.mark.
+// sessionsWithMoveRecord returns the IDs of the sessions, at any router, that have published a record of the given kind and
+// key while their client moves between routers.
 func (r *Set) marked(in *Realm, kind markKind, key string) (sessions []wamp.ID) {
 	r.marks(in, kind).SessionsOf(key, func(mark *cluster.SessionInfo) bool {
 		if id, err := strconv.ParseUint(mark.AuthRole, 10, 64); err == nil {

@@ -32,8 +32,8 @@ func (r *Set) WatchMinority() {
 	}
 }
 
-// sendToMajority tells the sessions in due to reconnect, if the router is still in the minority of a split. It returns the
-// sessions for the next call to close.
+// sendToMajority tells the given sessions to reconnect, if the router is still on the minority side of a network partition.
+// It returns the sessions to pass to its next call.
 func (r *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	var refused []wamp.ID
 	for realm := range r.All {
@@ -60,8 +60,8 @@ func (r *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	return next
 }
 
-// noteExclusiveInMinority schedules the session to be closed if register is for a procedure with failover.exclusive, and the
-// router is on the minority side of a network partition.
+// noteExclusiveInMinority schedules the session to be closed if its REGISTER message is for a procedure with
+// failover.exclusive, and the router is on the minority side of a network partition.
 func (h *handler) noteExclusiveInMinority(register *wamp.Message) {
 	if !h.set.Node.Minority() {
 		return

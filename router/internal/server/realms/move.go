@@ -20,8 +20,8 @@ const (
 	// noticeAfter is how long a stopping router waits for a session's open calls before it asks the client to move to
 	// another router. Short calls end within that time, and their client simply reconnects.
 	noticeAfter = 250 * time.Millisecond
-	// successorWait is how long the router avoids holding back a session's new calls after asking the client to move. The
-	// client's call of move.PrepareProcedure would queue behind a held call.
+	// After a stopping router has asked a client to move to another router, it avoids holding back the client's new calls
+	// for newSessionWait. The client's reply, a call of wamp.session.prepare_move, would queue behind a held call.
 	successorWait = time.Second
 	// waitingCallsWait is how long a session's move to another router waits for its queued calls to reach a callee. After
 	// that, later calls may overtake them (P7 in docs/guarantees.md).
@@ -42,21 +42,23 @@ type moveState struct {
 	prepare atomic.Uint64
 	// prepared is set just before the call of move.PrepareProcedure is answered.
 	prepared atomic.Bool
-	// begun is true once the client has called move.Procedure. Only the goroutine that reads the connection uses it.
+	// begun is true once the client has called wamp.session.move, the last step of its move to another router. Only the
+	// goroutine that reads the connection uses it.
 	begun bool
 	// done is closed when the call of move.Procedure is answered, and the client's new router needs nothing more from this
 	// router.
 	done chan struct{}
 }
 
-// mover is a departure.Session that lets the client move to another router. Once the client has opened a session there, two
-// kinds of open calls no longer delay the departure: the client's own calls, and its invocations with duringHandover:
-// Overlap.
+// sessionMover wraps a session that a stopping router is draining, and lets its client move to another router. Once the
+// client has opened a session there, two kinds of open calls no longer delay the drain: the client's own calls, and its
+// invocations with duringHandover: Overlap.
 type mover struct {
 	departure.Session
 	handler *handler
-	// notifyAt is the earliest time at which the client is asked to move, and lastStart the latest time at which a move may
-	// begin. A later move would release held calls that the drain's deadline then cuts off.
+	// notifyAt is the earliest time at which the client is asked to move to another router, and latestMoveStart the latest
+	// time at which the move may begin. A later move would start the calls that were held back, only for the drain's
+	// deadline to cut them off.
 	notifyAt, lastStart time.Time
 
 	state      *moveState // nil until the client is asked to move
@@ -105,10 +107,10 @@ func (m *mover) Open() (calls, invocations int) {
 // canMove reports whether the client has opened its new session at another router, and only invocations can still delay the
 // move.
 //
-// A queued call delays the move to another router, unless the client repeats refused calls in order. The call might be
-// refused at the deadline, and then be repeated after the new session's calls. There is an exception for a call that
-// spec.queue times out while a move can still begin, because the caller of an overloaded service always has such calls; see
-// flushQueuedCalls.
+// A queued call delays the client's move to another router, unless the client repeats refused calls in order. Otherwise the
+// call might be refused at the drain deadline, and be repeated after the new session's calls. A call does not delay the move
+// if spec.queue will time it out while there is still time to move. The caller of an overloaded service always has such
+// calls; see flushQueuedCalls.
 func (m *mover) canMove() bool {
 	if m.state == nil || m.state.prepare.Load() == 0 || !time.Now().Before(m.lastStart) {
 		return false
@@ -135,8 +137,8 @@ func (m *mover) overlapping() []wamp.ID {
 	return open
 }
 
-// Workloads implements departure.Session. It omits the invocations that do not delay the move, because package departure
-// does not pause registrations with short calls while a long invocation is open.
+// Workloads returns the open invocations of each registration, except those that may continue after the client has moved to
+// another router. While such a long invocation was counted, the drain would not pause the registrations with short calls.
 func (m *mover) Workloads() map[wamp.ID]departure.Workload {
 	all := m.Session.Workloads()
 	if !m.canMove() {
@@ -154,7 +156,8 @@ func (m *mover) Workloads() map[wamp.ID]departure.Workload {
 	return all
 }
 
-// Hold implements departure.Session.
+// Hold sets whether the session's new calls are held back. Shortly after a client with open calls was asked to move to
+// another router, they are let through, because its reply is a call too.
 func (m *mover) Hold(held bool) {
 	if held && time.Since(m.notifiedAt) < successorWait && m.state.prepare.Load() == 0 {
 		calls, _ := m.Session.Open()
@@ -175,8 +178,8 @@ func (m *mover) notify(now time.Time) {
 	_ = s.Send(&wamp.Message{Type: wamp.Event, ID: move.NoticeSubscription, Publication: 1, Dict: details}) // if this fails, the client simply does not move
 }
 
-// complete performs the last steps of the move, after package departure has found that the session may end. It returns when
-// the session's open calls are answered, or when ctx ends. It does nothing if the client does not move.
+// complete performs the last steps of the client's move to another router, once the drain has found that the session may
+// end. It returns when the session's open calls are answered, or when ctx ends. It does nothing if the client does not move.
 func (m *mover) complete(ctx context.Context, deadline time.Time) {
 	if !m.ready {
 		return

@@ -19,11 +19,11 @@ const (
 // some libraries never complete a call that is in flight when the connection closes. A call that arrives during the delay
 // gets an error instead.
 //
-// The delay lasts about one round trip. With a longer delay, the router would also refuse the next call of a program that
-// pauses between calls, although that call could succeed in the next session.
+// Closing the session is delayed by about one round trip. With a longer delay, the router would also refuse the next call of
+// a program that pauses between calls, although that call could succeed in the next session.
 //
-// While the close is delayed, the session keeps its paused registrations. So the delay does not count against spec.hold or
-// failover.returnWithin.
+// While the close is delayed, the session stays registered, though it gets no new calls. So the delay does not count against
+// the timeouts for a missing callee, spec.hold and failover.returnWithin.
 type nextCall struct {
 	session retiring
 	// until is when the router stops waiting for another call. It is at most nextCallWait after the session was last seen
@@ -34,7 +34,7 @@ type nextCall struct {
 }
 
 // observe restarts the wait for the client's next call if the closing session has an open call. Call it before each
-// departure.Departure.Step.
+// departure.SessionDrainer.Step.
 func (n *nextCall) observe(now time.Time) {
 	if calls, _ := n.session.Open(); calls > 0 {
 		n.until = now.Add(nextCallWait)
@@ -42,8 +42,9 @@ func (n *nextCall) observe(now time.Time) {
 	}
 }
 
-// expected reports whether the session should stay open because the client may be about to send another call. The session
-// must have no open call, and its new calls must be held back, so that no answer follows the ping that expected sends.
+// expectsAnotherCall reports whether the session should stay open because the client may be about to send another call. It
+// pings the client to find out. The session must have no open call, and its new calls must be held back, so that no answer
+// follows that ping.
 func (n *nextCall) expected(now time.Time) bool {
 	h := n.session.handler
 	if h.session.RepeatsCalls() || h.supportsMoves || !h.session.Open() {

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Oversized fails the call whose answer from this callee exceeds the size limit, before the session is closed. Otherwise the
-// call would count as lost and be retried, although the next callee would give the same answer.
+// OnOversizedMessage fails the call whose answer from this callee exceeds the size limit, before the session is closed.
+// Otherwise the call would count as lost and be retried, although the next callee would give the same answer.
 func (h *handler) Oversized(message *sizelimit.Error) {
 	format := h.session.Format()
 	request, readable := message.Invocation(format)

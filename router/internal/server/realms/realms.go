@@ -64,7 +64,7 @@ type Config struct {
 	// changed.
 	Changed func(admin.ProcedureKey)
 	// Calls records failed and slow calls. Jobs is called when a job requests or releases a lease, or reports on its work.
-	// Notes receives the messages that other routers send with Node.SendNote. Each may be nil.
+	// OnPeerMessage receives the diagnostic messages of other routers (Node.SendNote). Each may be nil.
 	Calls *calllog.Log
 	Jobs  func(contract.JobEvent)
 	Notes func(from *registry.Member, content string)

@@ -92,7 +92,7 @@ func (h *handler) authorizeAgain(streams []access.Grant) bool {
 	round.reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
 	round.reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
 	round.reconsider(h.session, streams, func(access.Request) {})
-	if !round.wait() { // wait first, because the open calls that are checked next may include the same streams
+	if !round.wait() { // finish first, because the open calls that are authorized next may include the same streaming calls
 		return false
 	}
 	round.reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})

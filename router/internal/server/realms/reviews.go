@@ -25,8 +25,8 @@ const (
 	accessRecheckConcurrency = 32
 )
 
-// watchAuthorizers makes the brokers watch the topics whose events invalidate cached authorizer answers. It also starts to
-// recheck existing access in each realm of rules that uses an authorizer.
+// watchAuthorizers makes the brokers watch the topics whose events invalidate cached authorizer answers. In each given realm
+// that uses an authorizer, it also starts to authorize existing subscriptions and registrations again.
 func (r *Set) watchAuthorizers(rules map[string]*auth.Realm) {
 	topics, users := map[string]map[string]bool{}, map[string]map[*Realm]bool{}
 	for name, compiled := range rules {
@@ -147,8 +147,8 @@ func newAccessRecheckRound() *accessRecheckRound {
 	return &accessRecheckRound{permits: make(chan struct{}, accessRecheckConcurrency)}
 }
 
-// reconsider asks the authorizer again, in the background, about each of grants (allowed requests such as subscriptions)
-// whose answer is outdated. It calls recheck for each one that gets a new answer.
+// reauthorize asks the authorizer again, in the background, about each allowed request (such as a subscription) whose cached
+// answer is outdated. It calls recheck for each request that gets a new answer.
 func (v *accessRecheckRound) reconsider(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
 	for _, g := range grants {
 		last := g.Answer.Load()

@@ -37,8 +37,8 @@ func (r *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	r.describeProcedures(proceduresOf(procedures))
 }
 
-// serve creates or updates each realm in access, with its access rules, event history, declared procedures and concurrency
-// limits. All maps are keyed by realm name, and the limits also by registration ID. Realms that are not in access are no
+// serve creates or updates the given realms with their access rules, event history, declared procedures and concurrency
+// limits. All maps are keyed by realm name, and the limits also by registration ID. Realms without access rules are no
 // longer served.
 func (r *Set) serve(access map[string]*auth.Realm, history map[string][]broker.HistoryRule, concurrency map[string]map[wamp.ID]int, declared map[string][]dealer.Declared) {
 	for name, rules := range access {

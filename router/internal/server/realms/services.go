@@ -15,8 +15,8 @@ type effectiveProcedure struct {
 	*v1alpha1.WampProcedure
 	// service is the WampService that the procedure belongs to, or nil.
 	service *v1alpha1.WampService
-	// refined is true if the procedure belongs to a service and also has its own WampProcedure. covers is true if it is a
-	// pattern in spec.procedures of its service.
+	// overridesService is true if the procedure belongs to a service and also has its own WampProcedure. isServicePattern is
+	// true if it is a pattern in spec.procedures of its service.
 	refined, covers bool
 }
 

@@ -35,14 +35,15 @@ type succession struct {
 	// waitOver ensures that the wait for the client's old session ends only once: when the new session is added to the
 	// session list, or ends before that.
 	waitOver sync.Once
-	// unmark removes the replicated record that counts this session toward the limits of sessions while it is not in the
-	// session list. It is nil unless waits is set.
+	// removeRecord removes the replicated record that counts this session toward the limits of sessions while it is not in
+	// the session list. It is nil unless waitsForOldSession is set.
 	unmark func()
 	// stop ends the goroutine that waits for the client's old session to leave.
 	stop context.CancelFunc
 
-	// received ensures that ages, the waiting times of the calls that the client's old router has refused, is fetched only
-	// once. Afterwards, only the goroutine that reads the connection uses ages and repeated.
+	// fetchWaitTimesOnce guards the fetching of callWaitTimes, which says how long the client's calls had waited when its
+	// old router refused them. Afterwards, only the goroutine that reads the connection uses callWaitTimes and
+	// allCallsRepeated.
 	received sync.Once
 	ages     ages.List
 	// repeated is true once the client has no more calls to repeat that its old router has refused, so that all further
@@ -69,8 +70,8 @@ func (r *Set) successionOf(in *Realm, identity *auth.Identity, hello *session.He
 	return &succession{predecessor: old.Session, waits: sameName, first: len(r.marked(in, successorMarks, markKey(old.Session))) == 0}
 }
 
-// beginSuccession is called instead of handler.list for a session that replaces one at a stopping router. It tells the other
-// routers of the replacement, and starts a goroutine that waits for the old session to leave.
+// beginReplacement is called instead of addToSessionList for a session that replaces the client's session at a stopping
+// router. It tells the other routers of the replacement, and starts a goroutine that waits for the old session to leave.
 func (h *handler) beginSuccession() {
 	s := h.succession
 	unmark := h.mark(successorMarks, markKey(s.predecessor))

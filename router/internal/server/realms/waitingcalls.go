@@ -15,7 +15,7 @@ func (h *handler) CallReady(*wamp.Message) bool {
 	return !h.holdsCalls() && h.dealer.Ready()
 }
 
-// Renews reports whether m renews the session's token or one of its leases, and can be handled now.
+// IsLeaseRenewal reports whether m renews the session's token or one of its leases, and can be handled now.
 func (h *handler) Renews(m *wamp.Message) bool {
 	if m.Type == wamp.Call && m.URI == contract.RenewTokenProcedure {
 		return true
@@ -35,7 +35,7 @@ func (h *handler) RefuseCall(m *wamp.Message, uri, text string) { h.dealer.Refus
 // WithdrawCalls implements contract.CallWithdrawer.
 func (h *handler) WithdrawCalls() { h.dealer.RefuseWaitingCalls(refusals.SessionEnds) }
 
-// Awaited reports whether the client has invocations to answer.
+// HasOpenInvocations reports whether the client has invocations to answer.
 func (h *handler) Awaited() bool {
 	_, invocations := h.dealer.OpenCalls()
 	return invocations > 0

@@ -16,8 +16,8 @@ func callName(ref dealer.CallRef) string {
 	return calllog.Ref{Router: ref.Replica, Session: uint64(ref.Caller), Number: cmp.Or(ref.Number, uint64(ref.Request))}.String()
 }
 
-// Calls returns the oldest open calls of this router's callers, for GET /v1/calls. If they are not empty, ofRealm filters by
-// realm and text by URI.
+// Calls returns the oldest open calls of this router's callers, for GET /v1/calls. The parameter ofRealm filters them by
+// realm, and the parameter text by URI; an empty value matches all.
 func Calls(in *realms.Set, ofRealm, text string) *view.OpenCalls {
 	type found struct {
 		dealer.OpenCall
@@ -67,8 +67,8 @@ func mayMatch(call dealer.OpenCall, text string) bool {
 	return strings.Contains(call.URI, text) || strings.Contains(call.Declared, text) || strings.HasPrefix(text, call.Declared)
 }
 
-// Deliveries returns the callee and state of each call in names that is open at a callee of this router. A name is a
-// calllog.Ref as a string.
+// Deliveries returns the callee and state of each of the named calls that is open at a callee of this router. A name is the
+// call's identifier (calllog.Ref) as a string.
 func Deliveries(in *realms.Set, names []string) view.Deliveries {
 	wanted := map[string]bool{}
 	for _, name := range names {

@@ -27,8 +27,8 @@ type memberState struct {
 	firstSeen time.Time
 	// stopped is true once the history has a RouterStopped entry for the router.
 	stopped bool
-	// supportsNotes is true once the other router's Recorder has sent a message (a note), which shows that its release
-	// supports such messages.
+	// supportsMessages is true once the other router's Recorder has sent a message, which shows that its release supports
+	// such messages.
 	supportsNotes bool
 }
 
@@ -108,7 +108,7 @@ func (s *subjectState) noteChange(change, entry *incidents.Change) {
 		s.outageListed = entry.Subject == change.Subject
 	}
 	if change.Kind == incidents.OutageEnded && !s.outageListed {
-		return // without an entry for its beginning, readers cannot find this outage
+		return // the history has no entry for the beginning of this outage to refer to
 	}
 	s.entry = entry.Subject
 	s.entryAt = entry.At
@@ -145,8 +145,8 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 	return r.limitSimilarChanges(changes)
 }
 
-// changedSubjects returns the services and declared procedures that pending affects. If pending.all is set, it also drops
-// the state of those that are no longer declared.
+// changedSubjects returns the services and declared procedures that the pending notifications concern. If all may have
+// changed, it also drops the state of those that are no longer declared.
 func (r *Recorder) changedSubjects(pending pendingChanges) []view.Subject {
 	found := map[view.Subject]bool{}
 	add := func(key cluster.ProcedureKey) {
@@ -222,8 +222,8 @@ func (r *Recorder) calleesOf(subjects []view.Subject) map[view.Subject][]registr
 	return callees
 }
 
-// compareInstances returns history entries for the instances of subject that have left or joined, and for the beginning or
-// end of an outage. It updates state.
+// compareInstances returns history entries for the instances of a service or procedure that have left or joined, and for the
+// beginning or end of an outage. It updates state.
 func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, callees []registry.CalleeInfo, at time.Time) []incidents.Change {
 	present := map[wamp.ID]instanceName{}
 	expected := false // true if an instance was told to reconnect, and calls wait for its return
@@ -270,8 +270,8 @@ func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, c
 	return changes
 }
 
-// noteDepartures appends to r.departures this router's instances of a service or procedure that have stopped or crashed. It
-// skips instances whose session the router itself has ended.
+// collectInstanceExits appends to r.instanceExits this router's instances of a service or procedure that have stopped or
+// crashed. It skips instances whose session the router itself has ended.
 func (r *Recorder) noteDepartures(subject view.Subject, before, after map[wamp.ID]instanceName, callees []registry.CalleeInfo) {
 	in := r.reporter.realms
 	for session, instance := range before {
@@ -330,9 +330,9 @@ func (r *Recorder) compareActive(subject view.Subject, state *subjectState) []in
 	return changes
 }
 
-// limitSimilarChanges keeps at most maxSimilarChanges of the changes that differ only in their procedure. The last kept change gets More set,
-// and represents the dropped ones. The end of an outage is always kept if its beginning was, or that outage would seem to
-// continue.
+// limitSimilarChanges keeps at most maxSimilarChanges of the history entries that differ only in their procedure. The last
+// kept entry represents the dropped ones, in its field More. The end of an outage is always kept if its beginning was, or
+// that outage would seem to continue.
 func (r *Recorder) limitSimilarChanges(changes []incidents.Change) []incidents.Change {
 	type likeness struct {
 		kind           incidents.Kind

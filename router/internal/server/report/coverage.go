@@ -19,8 +19,8 @@ type coverage struct {
 	listed   []cluster.ProcedureKey
 	served   map[cluster.ProcedureKey]bool
 	optional func(cluster.ProcedureKey) bool
-	// patterns maps the IDs of the service's pattern registrations to their keys. serving returns the ID of the registration
-	// that gets the calls of a URI.
+	// patterns maps the IDs of the service's pattern registrations to their keys. registrationFor returns the ID of the
+	// registration that gets the calls of a URI.
 	patterns map[wamp.ID]cluster.ProcedureKey
 	serving  func(uri string) wamp.ID
 }
@@ -46,8 +46,8 @@ func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster
 	return c
 }
 
-// lacking returns the sorted URIs of the procedures in wanted that are not in offered, and are not served by a pattern in
-// it. It skips optional procedures.
+// notOffered returns the sorted URIs of the wanted procedures that are not offered, either directly or through a pattern
+// registration. It skips optional procedures.
 func (c coverage) lacking(wanted iter.Seq[cluster.ProcedureKey], offered map[cluster.ProcedureKey]bool) (uris []string) {
 	registered := func(key cluster.ProcedureKey) bool {
 		if offered[key] || key.Match != cluster.Exact {

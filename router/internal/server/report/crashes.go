@@ -22,8 +22,8 @@ type formerInstance struct {
 	Stayed time.Duration `json:"stayed"`
 }
 
-// recordDepartures adds a SessionEnded entry to the history for each session in all, and counts the crashes. The sessions
-// may have been at any router.
+// recordInstanceExits adds a SessionEnded entry to the history for each of the given instances, and counts the crashes. The
+// instances may have been at any router.
 func (r *Recorder) recordDepartures(all []formerInstance) {
 	now := time.Now()
 	recorded := map[string]bool{}

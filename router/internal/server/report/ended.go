@@ -39,7 +39,7 @@ type suggestion struct {
 	at  time.Time
 }
 
-// EndedCalls answers GET /v1/ended.
+// EndedCalls returns the report of this router's recently failed and slow calls, for GET /v1/ended.
 func EndedCalls(r *Reporter) *view.EndedCalls {
 	out := r.realms.Calls.List()
 	var unknown []*view.CallGroup
@@ -72,8 +72,8 @@ func (r *Reporter) completeGroup(group *view.CallGroup) {
 	}
 }
 
-// explainDenial sets group.Permission to a permission that would allow the denied calls, or else explains the denial in
-// group.Detail. It never proposes a permission that would open one client's own URI to all clients of the role.
+// explainDenial proposes, in group.Permission, a permission that would allow the denied calls, or else explains the denial
+// in group.Detail. If a URI is private to one client, it never proposes to open that URI to all clients of the role.
 func explainDenial(group *view.CallGroup, role *auth.Role) {
 	own := role.ForClient(group.AuthID, group.Attributes)
 	call := access.Request{Action: auth.Call, URI: group.URI}
@@ -92,8 +92,8 @@ func explainDenial(group *view.CallGroup, role *auth.Role) {
 	}
 }
 
-// withPlaceholders returns the called URI of group, with placeholders in place of the components that equal the caller's
-// authid or its value of attribute.
+// withPlaceholders returns the URI of a group of calls as a template. Components that equal the caller's authid, or its
+// value of the given attribute, are replaced by placeholders.
 func withPlaceholders(group *view.CallGroup, attribute string) string {
 	components := strings.Split(group.URI, ".")
 	replace := func(value, placeholder string) {

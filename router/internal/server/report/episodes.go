@@ -176,8 +176,8 @@ func (r *Recorder) beginEpisode(key episodeKey, e *episode, p *view.Problem, at,
 	}
 }
 
-// failingSince returns the time of the history entry for subject's ongoing problem of failing calls, or the zero time if
-// there is none.
+// failingSince returns the time of the history entry that reports the ongoing call failures of a service or procedure, or
+// the zero time if there is none.
 func (r *Recorder) failingSince(subject view.Subject, now time.Time) time.Time {
 	for _, reason := range []view.Reason{view.CallsDenied, view.CallsFail, view.CallsUnserved} {
 		e := r.episodes[episodeKey{subject, reason}]

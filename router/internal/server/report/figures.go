@@ -14,7 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Figures implements admin.Source.
+// Figures implements admin.Source. It returns the call statistics of one procedure and its callees, or of all declared
+// procedures if the key is nil.
 func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 	out := v1alpha1.RouterFigures{Replica: r.realms.Replica}
 	load := r.Load().Procedures
@@ -52,10 +53,11 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 	return out
 }
 
-// FiguresOf implements admin.Source.
+// FiguresOf implements admin.Source. It returns the call statistics of the declared procedures with the given registration
+// IDs.
 func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.RouterFigures {
 	out := v1alpha1.RouterFigures{Replica: r.realms.Replica}
-	var ids []wamp.ID // registrations holds hashes of names, and a hash may match several procedures
+	var ids []wamp.ID // a registration ID is a hash of the name, so it may match several procedures
 	for _, hash := range registrations {
 		ids = append(ids, r.realms.Node.ProcedureIDsWithHash(wamp.ID(hash))...)
 	}

@@ -29,8 +29,9 @@ type batch struct {
 	listed bool
 }
 
-// addBatches stores the calls of one sampling interval until a history entry explains them. Calls that raised an exception,
-// or were refused or denied, form a separate batch. lastRejection is the time of the last such call, and may be zero.
+// addBatches stores the call counts of one sampling interval until they can be attributed to a cause in the history, such as
+// a take-over. Calls that raised an exception, or were refused or denied, are counted separately. lastRejection is the time
+// of the last such call, and may be zero.
 func (s *subjectSeries) addBatches(subject view.Subject, step *stepCalls, lastRejection, now time.Time) {
 	rest := step.effect
 	if n := step.raised + step.refused + step.denied; n > 0 {
@@ -71,9 +72,9 @@ func (s *subjectSeries) firstFailure(last time.Time) time.Time {
 	return last
 }
 
-// attribute adds the latest calls of subject to the history entry that explains them: its last change of instances, its
-// ongoing problem, or the last router that left. Other failures are recorded as unexplained, because an entry in another
-// router's history may explain them.
+// attributeCalls adds the latest call counts of a service or procedure to the history entry of their probable cause: its
+// last change of instances, its ongoing problem, or the last router that left. Other failures are recorded as unexplained,
+// because an entry in another router's history may explain them.
 func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now time.Time) {
 	problem := incidents.Impact{At: r.failingSince(subject, now), Subject: subject}
 	change := problem

@@ -27,8 +27,8 @@ type incidentLog struct {
 	limit  loglimit.Limit
 	// version is the history's change counter at the time when the history was last searched for incidents to log.
 	version uint64
-	// lines maps each incident to the line that was last logged for it. An incident without such a line is not logged if it
-	// ended before the time in settled.
+	// lines maps each incident to the line that was last logged for it. An incident that was never logged is skipped if it
+	// ended before ignoreBefore.
 	lines   map[incidentKey]loggedLine
 	settled time.Time
 	// due is the earliest time at which an ongoing incident will be over, or zero if none is ongoing.

@@ -14,8 +14,8 @@ import (
 // shown for view.GapShownFor. Both this router and the client remember the gap for that long, so it survives a restart of
 // either.
 
-// noteProgress stores how far a job has read its topics, as measure returns it. Any client can claim to read events, so
-// measure is called only if the job's lease requests have been accepted.
+// noteProgress stores how far a job has read its topics, which the callback measure computes. Any client can claim to read
+// events, so the callback runs only if the job's lease requests have been accepted.
 func (j *Jobs) noteProgress(key jobKey, measure func() []contract.Reading) {
 	j.mu.Lock()
 	known := j.accepted[key]
@@ -36,8 +36,8 @@ func (j *Jobs) noteProgress(key jobKey, measure func() []contract.Reading) {
 	}
 }
 
-// recentGaps returns copies of the recent gaps in the events that jobs read, keyed by the procedure that names the job's
-// lease. It drops gaps older than view.GapShownFor.
+// recentGaps returns copies of the recent reports that a background job may have missed events, keyed by the procedure whose
+// lease the job uses. It drops reports older than view.GapShownFor.
 func (j *Jobs) recentGaps(now time.Time) map[cluster.ProcedureKey][]view.JobProgress {
 	j.mu.Lock()
 	defer j.mu.Unlock()

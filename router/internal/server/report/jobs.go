@@ -39,7 +39,8 @@ type Jobs struct {
 	lastHeld map[view.Subject]time.Time
 	// allRoutersReport is true if all other routers report the leases that their sessions release.
 	allRoutersReport bool
-	// gaps maps the procedure that names a job's lease to the recent gaps in the events that the job reads.
+	// eventGaps holds the recent reports that a background job may have missed events, keyed by the procedure whose lease
+	// the job uses.
 	gaps map[cluster.ProcedureKey][]view.JobProgress
 }
 
@@ -49,8 +50,8 @@ type jobKey struct {
 }
 
 type job struct {
-	// waiting is when the session began to wait for the lease, or zero while it holds the lease. last is the time of the
-	// router's last answer to it.
+	// waitingSince is when the session began to wait for the lease, or zero while it holds the lease. lastAnswerAt is when
+	// the router last answered its lease request.
 	waiting, last time.Time
 	failures      view.FailureSeries
 	// readings is the job's progress in each topic, as of its last lease request. The slice is replaced, never modified.
@@ -235,7 +236,7 @@ func (j *Jobs) idleSubjects(held map[view.Subject]bool, now time.Time) map[view.
 	return idle
 }
 
-// refusedJobProblems returns a problem for each session in refused, whose lease requests keep being refused. It skips
+// refusedJobProblems returns a problem for each of the given sessions, whose lease requests keep being refused. It skips
 // sessions that are not callees of the procedure that they named.
 func (r *Reporter) refusedJobProblems(refused map[wamp.ID]refusedJob) (found []view.Problem) {
 	for session, one := range refused {

@@ -15,8 +15,8 @@ import (
 // namedManifests is how many changed manifests an entry of the history names.
 const namedManifests = 4
 
-// DocumentsChanged adds a history entry for the resources that differ between served and next. Call it before next is
-// served. served is nil when the router starts.
+// DocumentsChanged adds a history entry for the resources that differ between the current configuration (served) and the new
+// one (next). Call it before the new one takes effect. served is nil when the router starts.
 func (r *Recorder) DocumentsChanged(served, next *config.Documents) {
 	if served == nil {
 		return

@@ -13,12 +13,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// The Recorders of a cluster's routers send each other notes, with facts that only the sender can observe. A note may be
-// lost, which makes a history less precise and has no other effect. A Recorder sends a greeting to each router from which it
-// has received no note, and learns from the reply that the router's release supports notes.
+// The Recorders of a cluster's routers send each other messages, with facts that only the sender can observe. A message may
+// be lost, which makes a history less precise and has no other effect. A Recorder requests a reply from each router that has
+// sent nothing yet, and learns from the reply that the router's release supports these messages.
 
 const (
-	// maxNoteBytes limits the messages (notes) that the Recorders of different routers exchange: both the total size of the
+	// maxPeerMessageBytes limits the messages that the Recorders of different routers exchange: both the total size of the
 	// queued incoming messages, and the size of each outgoing message.
 	maxNoteBytes = 8 << 20
 	// historyCopies is the number of routers to which a stopping router sends its history.
@@ -54,7 +54,7 @@ func (r *Recorder) ReceiveNote(from *registry.Member, content string) {
 	})
 }
 
-// readNotes applies the messages received from other routers' Recorders, and replies to their greetings.
+// applyPeerMessages applies the messages received from other routers' Recorders, and replies to those that request it.
 func (r *Recorder) readNotes(received []receivedNote) {
 	for _, one := range received {
 		var n note

@@ -52,8 +52,8 @@ func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
 	return all
 }
 
-// addGivenUp sets, for each overloaded procedure in all, the number of calls that their callers have recently given up on.
-// It adds no entries, because canceled calls alone do not show that a procedure is overloaded.
+// addAbandonedCalls sets, for each of the given overloaded procedures, the number of calls that their callers have recently
+// given up on. It adds no entries, because canceled calls alone do not show that a procedure is overloaded.
 func (r *Reporter) addGivenUp(all map[cluster.ProcedureKey]view.Overload) {
 	if len(all) == 0 {
 		return

@@ -21,16 +21,16 @@ const (
 	// that are remembered for one role.
 	roleKept     = time.Hour
 	roleVersions = 8
-	// maxRemembered is the size of each of the two maps in which Past remembers the procedures that services have
-	// registered. When the newer map is full, it replaces the older.
+	// maxRemembered is the size of each of the two maps that remember the procedures which services have registered. When
+	// the newer map is full, it replaces the older.
 	maxRemembered = 10_000
-	// procedureKept is how long Past remembers a service's procedure after it was last registered or called.
+	// procedureRetention is how long a service's procedure is remembered after it was last registered or called.
 	procedureKept = time.Hour
 )
 
-// Past remembers earlier permissions and registrations, to distinguish a caller's mistake from a fault of the application. A
-// denied call is a fault if a recent edit has removed the permission. A call without a callee is a fault if the service is
-// down, or has recently offered that procedure. Past implements calllog.Past.
+// AccessHistory remembers earlier permissions and registrations, to distinguish a caller's mistake from a fault of the
+// application. A denied call is a fault if a recent edit has removed the permission. A call without a callee is a fault if
+// the service is down, or has recently offered that procedure. It implements calllog.Past.
 type Past struct {
 	// Realms must be set before a session joins.
 	Realms *realms.Set
@@ -51,8 +51,8 @@ type earlierRole struct {
 	replaced time.Time
 }
 
-// KeepRoles remembers the current version of each role that next changes or removes. It must be called before next is
-// served.
+// RememberChangedRoles remembers the current version of each role that the new configuration, next, changes or removes. It
+// must be called before that configuration takes effect.
 func (p *Past) KeepRoles(served, next *config.Documents) {
 	specs := map[roleKey]*v1alpha1.Role{}
 	for _, realm := range next.Realms {
@@ -80,7 +80,7 @@ func (p *Past) KeepRoles(served, next *config.Documents) {
 	p.roles = kept
 }
 
-// CouldCall implements calllog.Past.
+// CouldCall reports whether a client with the given role, authid and attributes was recently allowed to call uri.
 func (p *Past) CouldCall(realm, role, authID string, attributes ownuris.Attributes, uri string) bool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
@@ -89,7 +89,8 @@ func (p *Past) CouldCall(realm, role, authID string, attributes ownuris.Attribut
 	})
 }
 
-// ExpectsCallee implements calllog.Past.
+// ExpectsCallee reports whether callers can expect a callee for uri, which matches the given declared pattern. If not,
+// calling uri is the caller's mistake.
 func (p *Past) ExpectsCallee(realm string, covering calllog.Pattern, uri string) bool {
 	pattern := cluster.ProcedureKey{Realm: realm, Match: covering.Match, URI: covering.URI}
 	d := p.Realms.Node.Declaration(pattern)

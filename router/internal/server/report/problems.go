@@ -38,7 +38,7 @@ type ProblemFinder struct {
 	mu sync.Mutex
 	// windows maps each procedure that has been called to its sliding window of recent calls.
 	windows map[*dealer.Figures]*callWindow
-	// index looks up the WampService of a procedure. indexed is the configuration from which index was built.
+	// index looks up the WampService of a procedure. indexedDocuments is the configuration from which it was built.
 	index    *services.Index
 	indexed  *config.Documents
 	capacity capacityMonitor

@@ -55,7 +55,7 @@ func (t *totals) failed() uint64 {
 	return t.raised + t.timeouts + t.givenUp + t.lost + t.refused + t.unserved + t.denied
 }
 
-// since returns t minus before, field by field.
+// since returns how much each counter has grown from the earlier sample to t.
 func (t totals) since(before *totals) totals {
 	t.all -= before.all
 	t.raised -= before.raised

@@ -63,7 +63,7 @@ type Recorder struct {
 	routerLeaving time.Time
 	counted       map[*dealer.Figures]*countedCalls
 	totals        routerTotals
-	// departures collects, during one run of compare, the instances at this router that have stopped or crashed.
+	// instanceExits collects, during one run of recordChanges, the instances at this router that have stopped or crashed.
 	departures []formerInstance
 	// calleeProblems caches the problems of callees, such as NoCallee. listsChanged is true if a callee list has changed
 	// since, so that findProblems must evaluate them again.

@@ -36,8 +36,8 @@ type routerTotals struct {
 	processorTime time.Duration
 }
 
-// endedSince returns the numbers of calls that ended between the samples before and t. It returns zero if the total has
-// fallen, as it can when a realm is removed.
+// endedSince returns the numbers of calls that ended between the given earlier sample and t. It returns zero if the total
+// has fallen, as it can when a realm is removed.
 func (t *routerTotals) endedSince(before *routerTotals) view.Tally {
 	if t.ended.Calls < before.ended.Calls {
 		return view.Tally{}
@@ -67,8 +67,8 @@ type stepCalls struct {
 // subjectSeries holds the time series of the calls of one service or procedure.
 type subjectSeries struct {
 	points []view.Point
-	// unattributed holds the calls that are not yet attributed to a history entry, the oldest first. Calls are kept for
-	// impactBefore, and failures for shortWindow.
+	// unattributed holds the call counts for which the history shows no cause yet, such as a take-over, the oldest first.
+	// They are kept for attributionWindowBefore, and failures for shortWindow.
 	unattributed []batch
 }
 
@@ -151,8 +151,8 @@ func (r *Recorder) readCalls(now time.Time) map[view.Subject]*stepCalls {
 	return steps
 }
 
-// findCalled updates r.counted to the declared procedures that have had calls. A procedure whose declaration was removed
-// stays for shortWindow, because its open calls still update its counters when they end.
+// trackCalledProcedures updates the set of sampled procedures to the declared procedures that have had calls. A procedure
+// whose declaration was removed stays for shortWindow, because its open calls still update its counters when they end.
 func (r *Recorder) findCalled(now time.Time) {
 	for realm := range r.reporter.realms.All {
 		for figures := range realm.Dealer.Figures {
@@ -173,7 +173,7 @@ func (r *Recorder) findCalled(now time.Time) {
 	maps.DeleteFunc(r.counted, func(_ *dealer.Figures, c *countedCalls) bool { return now.Sub(c.declaredAt) > shortWindow })
 }
 
-// add adds to s the calls that ended between the samples before and now.
+// add adds to s the calls that ended between the two given samples of a procedure's counters.
 func (s *stepCalls) add(before, now *countedCalls) {
 	calls := now.since(&before.totals)
 	ended := now.ended.Since(before.ended)

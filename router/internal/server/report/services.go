@@ -36,7 +36,8 @@ func (r *Reporter) ServiceKeys() (keys []admin.ServiceKey) {
 	return keys
 }
 
-// Followers implements admin.ServiceSource.
+// Followers implements admin.ServiceSource. It returns the procedures whose active callee is determined by the service's
+// active instance.
 func (r *Reporter) Followers(service admin.ServiceKey) (keys []admin.ProcedureKey) {
 	for _, p := range r.realms.Node.Followers(registry.ServiceKey(service.Realm, service.ID)) {
 		keys = append(keys, admin.ProcedureKey{Realm: p.Realm, Match: v1alpha1.MatchPolicy(p.Match.String()), URI: p.URI})

@@ -46,8 +46,8 @@ func (b *Broker) fitToAnswer(to *session.Session, p page) page {
 	return fitted
 }
 
-// entrySize returns the size of an event in an answer to a session, or an error if the event exceeds room or cannot be
-// converted to the session's serialization.
+// entrySize returns the encoded size of e in a get_events answer for the given session. It returns an error if e needs more
+// than room bytes, or cannot be converted to the session's serialization.
 func entrySize(to *session.Session, e *cluster.Event, room int) (int, error) {
 	payload, err := to.Convert(e.Payload)
 	if err != nil {

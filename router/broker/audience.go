@@ -42,14 +42,15 @@ const (
 	thruwayAuthRoles = "_thruway_eligible_authroles"
 )
 
-// narrow parses value as a list of eligible names. If earlier is not nil, it returns only the names that are in both lists.
+// intersectNames parses value as a list of eligible authids or authroles. If the list earlier is not nil, it returns only
+// the names that are in both lists.
 func narrow(earlier []string, key string, value wamp.Value) ([]string, error) {
 	list, err := parseNames(key, value)
 	return slices.DeleteFunc(list, func(name string) bool { return earlier != nil && !containsSorted(earlier, name) }), err
 }
 
-// withStandardNames returns a copy of the publish options with eligible_authid and eligible_authrole set from a. Every
-// router version supports these two keys.
+// withStandardNames returns a copy of the publish options in which eligible_authid and eligible_authrole hold the audience's
+// lists. Every router version supports these two keys, unlike their aliases.
 func (a *audience) withStandardNames(given wamp.Dict) wamp.Dict {
 	lists := map[string]any{}
 	if a.eligibleAuthID != nil {

@@ -47,8 +47,8 @@ func audienceKeyOf(e *cluster.Event) (audienceKey, bool) {
 	return audienceKey{topic: e.Topic, hash: xxhash.Sum64(appendSet(encoded, attributes, appendText))}, true
 }
 
-// appendSet appends an encoding of sorted to the buffer, after removing duplicates from sorted in place. A nil list and an
-// empty list are encoded differently.
+// appendSet appends an encoding of a sorted list to the buffer, after removing the list's duplicates in place. A nil list
+// and an empty list are encoded differently.
 func appendSet[T comparable](to []byte, sorted []T, appendItem func([]byte, T) []byte) []byte {
 	sorted = slices.Compact(sorted)
 	to = appendFlag(to, sorted != nil)

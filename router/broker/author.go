@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// authorOption is the key of the event option in which routers send each other the encoded author, which identifies the
-// publishing session. Older routers ignore it.
+// publisherIdentityOption is the key of the event option in which routers send each other the identity of the publishing
+// session. Older routers ignore it.
 const authorOption = "author"
 
 // author identifies the session that left a testament, or that published an event which may make an older session's
@@ -56,7 +56,8 @@ func (a author) isDifferentClient(other author) bool {
 	return differ(a.instance, other.instance) && differ(a.testament, other.testament)
 }
 
-// testamentHash returns a hash of the topic and payload of e, for author.testament. The result is always odd.
+// testamentHash returns a hash of the topic and payload of e, by which equal testaments of different sessions are
+// recognized. The result is always odd.
 func testamentHash(e *cluster.Event) uint64 {
 	var h xxhash.Digest
 	h.Reset()
@@ -73,8 +74,8 @@ const (
 	instanceSize = 8
 )
 
-// addTo returns a copy of an event's options with the publisher identity a added. It removes the options that place the
-// event in its router's sequence, so that the history treats the event as new.
+// addTo returns a copy of an event's options that includes this publisher identity. It removes the options that name the
+// publishing router and its previous event, so that the history treats the event as new.
 func (a author) addTo(options wamp.Dict) wamp.Dict {
 	raw := make([]byte, 0, authorSize+instanceSize)
 	for _, n := range [...]uint64{uint64(a.session), a.joined, a.client, a.testament} {

@@ -76,8 +76,8 @@ type Broker struct {
 	malformedLogLimit loglimit.Limit // rate limit for logging invalid PUBLISH options
 	optionNotes       loglimit.Once
 
-	// hadPublisher is true once a local session has published or added a testament. Only then must new history rules be
-	// announced; see newrules.go.
+	// hadPublisher is true once a local session has published or added a testament. Only then can a new history rule lack
+	// earlier events from this router, so that the other routers must be notified; see newrules.go.
 	hadPublisher atomic.Bool
 }
 
@@ -103,8 +103,8 @@ type watched struct {
 	call   func()
 }
 
-// Watch makes the events on topics reach every router, even without subscribers, and runs call for each such event on this
-// router. call must return quickly. It replaces the topics of an earlier Watch.
+// Watch makes the events on topics reach every router, even without subscribers, and runs the callback for each such event
+// on this router. The callback must return quickly. Watch replaces the topics of an earlier Watch.
 func (b *Broker) Watch(topics map[string]bool, call func()) {
 	if len(topics) == 0 {
 		b.watched.Store(nil)
@@ -193,7 +193,8 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	o.remote = true
 	var pressure backpressure
 	if !b.unlessSuperseded(e, o.retain, func() { pressure, _ = b.deliverKeepingState(e, &o, nil) }) && o.recorded {
-		// Record the suppressed event anyway, so that the sequence of its router's events has no hole.
+		// Add the event to the history although a newer session has made it obsolete. Otherwise it would appear to be
+		// missing from its router's sequence of events.
 		b.record(e, 0)
 	}
 	if pressure.slow != nil && !pressure.slow.throttle.Exhausted() {

@@ -28,8 +28,8 @@ func (b *Broker) catchUp(ctx context.Context, s *subscription) {
 	for state := replayBehind; state != replayLive && b.awaitRoom(ctx, s, pinned); {
 		b.readPermits.acquire()
 		state = b.sendPage(ctx, s, pinned)
-		// Keep the read semaphore for the remaining events. After waiting for it again, they might be too many to send under
-		// journal.mu.
+		// Send the last few events without releasing the semaphore for history readers. During another wait for it, too many
+		// events could arrive to send them while publishers are blocked.
 		if state == replayAtEnd {
 			state = b.sendPage(ctx, s, pinned)
 		}
@@ -37,8 +37,8 @@ func (b *Broker) catchUp(ctx context.Context, s *subscription) {
 	}
 }
 
-// awaitRoom waits while the send buffer of s is full, and marks pinned as paused meanwhile. It returns false if the replay
-// of the history must stop, because ctx or the session has ended.
+// awaitSendBuffer waits while the send buffer of s is full, and marks its replay of the history as paused meanwhile. It
+// returns false if the replay must stop, because ctx or the session has ended.
 func (b *Broker) awaitRoom(ctx context.Context, s *subscription, pinned *pin) bool {
 	to := s.client.session
 	if !to.ClientIsSlow() {
@@ -50,7 +50,7 @@ func (b *Broker) awaitRoom(ctx context.Context, s *subscription, pinned *pin) bo
 }
 
 // sendPage sends the next page of the history to s, or as much as fits into its send buffer. Only the last page is sent with
-// journal.mu held, so that no new event is missed between that page and the switch to live events.
+// sequencer.mu held, so that no new event is missed between that page and the switch to live events.
 func (b *Broker) sendPage(ctx context.Context, s *subscription, pinned *pin) replayState {
 	f := s.follower
 	to := s.client.session

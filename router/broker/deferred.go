@@ -11,9 +11,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// defers reports whether the conversion of a large event is left to the subscriber's session (session/deferred.go). That is
-// possible only if the current goroutine must not be delayed: it may be reading a link from another router, or it holds
-// journal.mu to deliver to resumable subscriptions.
+// defersConversion reports whether the subscriber's session converts a large event on its own goroutine
+// (session/deferred.go). That happens only if the current goroutine must not be delayed, because it may be reading the link
+// from another router, or holds the lock that orders history events.
 func (d *delivery) defers(to *session.Session) bool {
 	e := d.event
 	return (e.Via.MayBeLinkReader() || d.after != nil) && to.DefersConversion(e.Via, e.Details, e.Payload)
@@ -63,8 +63,8 @@ type conversion struct {
 	limit  int
 }
 
-// sharedFor returns a copy of the event's payload that is shared by all sessions with the same serialization and size limit
-// as to. It is converted once, by the first session that needs it.
+// sharedPayloadFor returns a copy of the event's payload that the given session shares with all sessions of the same
+// serialization and size limit. It is converted once, by the first session that needs it.
 func (d *delivery) sharedFor(to *session.Session) *contract.SharedPayload {
 	key := conversion{to.Format(), to.SendLimit()}
 	if d.shared == nil {

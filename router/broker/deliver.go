@@ -29,7 +29,7 @@ type delivery struct {
 	after    *cursor.Position
 
 	encoded [wamp.CBOR + 1]encodedEvent
-	m       wamp.Message // the EVENT message; its payload and details come from encoded
+	m       wamp.Message // the EVENT to send, filled in for each subscriber's serialization
 
 	// large is true if the event is too large to convert on this goroutine; see deferred.go.
 	large  bool
@@ -54,9 +54,9 @@ type encodedEvent struct {
 	err     error
 	payload wamp.Payload
 	details wamp.Dict
-	// topic is details plus the key "topic", for subscribers to patterns.
+	// detailsWithTopic holds the EVENT.Details for subscribers to patterns, which include the key "topic".
 	topic  wamp.Dict
-	buffer []byte // reusable storage for topic
+	buffer []byte // reusable storage for detailsWithTopic
 	frame  []byte // the EVENT for the current subscription; empty when it is not encoded yet
 	// frameCheck caches whether Autobahn|Python can read frame. It is reset whenever frame is encoded.
 	frameCheck contract.ReadabilityCheck
@@ -221,8 +221,8 @@ func (d *delivery) checkRoom(s *subscription) {
 	}
 }
 
-// encodedFor returns the event in the serialization of the session to. The result is cached. The conversion is repeated only
-// if it was aborted at another subscriber's smaller size limit.
+// encodedFor returns the event in the serialization of the given session. The result is cached. The conversion is repeated
+// only if it was aborted at another subscriber's smaller size limit.
 func (d *delivery) encodedFor(to *session.Session) *encodedEvent {
 	f := to.Format()
 	s := &d.encoded[f]

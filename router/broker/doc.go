@@ -28,13 +28,13 @@
 // # History
 //
 // Each event of a history carries a timestamp (its stamp), the id of the publisher's router (its origin), and the stamp of
-// that origin's previous event. Each router accepts ("admits") the events of an origin in that order, and so detects missing
-// events (journal.go). A position (package cursor) records how far a subscriber has read. A resumable subscription, or
-// follower, receives a position with each event, so that its client can resume at any router (follower.go).
+// that origin's previous event. Each router accepts the events of an origin in that order, and so detects missing events
+// (sequencer.go). A position (package cursor) records how far a subscriber has read. A resumable subscription receives a
+// position with each event, so that its client can resume at any router (resumable.go).
 //
-// A gap notice is an EVENT that warns a follower that events may be missing. It also states whether a loss is proven
-// (historylosses.go). A router that shuts down announces its last event. If a router leaves the cluster in any other way,
-// followers get a gap notice (departures.go).
+// A gap notice is an EVENT that warns a resumable subscription that events may be missing. It also states whether a loss is
+// proven (historylosses.go). A router that shuts down announces its last event. If a router leaves the cluster in any other
+// way, resumable subscriptions get a gap notice (departures.go).
 //
 // # Readers of stored events
 //
@@ -42,5 +42,5 @@
 // behind it. So a reader of stored events holds the locks that deliveries need only to pick a bounded number of events. It
 // checks permissions and audiences and converts payloads after unlocking (catchup.go, retainedanswer.go), and only a few
 // readers do so at a time (readlimit.go). A delivery waits for such work only if the subscriber would otherwise lose events
-// (pins.go, earlyevents.go).
+// (replays.go, earlyevents.go).
 package broker

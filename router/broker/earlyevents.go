@@ -44,7 +44,8 @@ func (d *delivery) answerIfOverdue(s *subscription) {
 // keepEarly queues the event until SUBSCRIBED is sent for s. It returns false if the event is dropped for lack of room.
 // Called with s.mu held.
 func (d *delivery) keepEarly(s *subscription) bool {
-	// Skip the client's own event: its PUBLISH came before the SUBSCRIBE, which has only been read ahead.
+	// Skip the client's own event. The client sent the PUBLISH before the SUBSCRIBE, and the router has merely started the
+	// subscription in advance.
 	if s.beginning && s.client == d.publisher {
 		return true
 	}
@@ -69,8 +70,8 @@ func publicationsOf(events []*cluster.Event) map[wamp.ID]bool {
 	return ids
 }
 
-// dropEarly removes from s.early the events for which sent returns true, because the subscriber receives them in another
-// way. Called with s.mu held.
+// dropQueuedEvents removes events from the queue that waits for SUBSCRIBED. It removes those for which the function sent
+// returns true, because the subscriber receives them in another way. Called with s.mu held.
 func (s *subscription) dropEarly(sent func(*cluster.Event) bool) {
 	s.early.events = slices.DeleteFunc(s.early.events, func(e *cluster.Event) bool {
 		known := sent(e)

@@ -11,14 +11,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// follower is the state of a subscription that receives a history position with each event, so that its client can resume
-// later. A resuming follower first replays the history, and becomes live when it has caught up. subscription.mu guards it.
+// resumeState is the state of a subscription that receives a history position with each event, so that its client can resume
+// later. A subscription that resumes first replays the history, and gets live events once it has caught up. subscription.mu
+// guards it.
 type follower struct {
 	// at is the history position after the last event or notice that was sent. From SUBSCRIBED until the subscriber has
 	// caught up, only the goroutine that replays the history may use it.
 	at cursor.Position
-	// sending is held instead of subscription.mu while catchUp sends an event. It is also held to call stop, so that no
-	// event follows UNSUBSCRIBED. It is locked after subscription.mu.
+	// sendMu is held instead of subscription.mu while an event is replayed from the history. It is also held to cancel the
+	// replay, so that no event follows UNSUBSCRIBED. It is locked after subscription.mu.
 	sending sync.Mutex
 
 	live bool
@@ -31,8 +32,8 @@ type follower struct {
 	caughtUp uint64
 }
 
-// follow sets up s to receive history positions, and to resume from r.after if that is set. It does nothing if the topic has
-// no history. Called with journal.mu and s.mu held, before SUBSCRIBED.
+// makeResumable sets up s to receive history positions, and to resume from the position in r, if there is one. It does
+// nothing if the topic has no history. Called with sequencer.mu and s.mu held, before SUBSCRIBED.
 func (b *Broker) follow(s *subscription, r *request) {
 	h := b.history.Load()
 	dropped, since := h.bounds(s.match, s.uri)
@@ -51,8 +52,8 @@ func (b *Broker) follow(s *subscription, r *request) {
 	r.inHistory = func(e *cluster.Event) bool {
 		origin, sequenced := e.Options.Uint(originOption)
 		at := e.Stamp
-		// An event that no router has sequenced is ordered by its arrival, as in sequenceOf. That function cannot be used,
-		// since a retained event may carry Origin and Previous only in its options.
+		// An event without the id of a publishing router is ordered by its arrival time. sequenceOf does the same, but reads
+		// the fields Origin and Previous, which a retained event may carry only in its options.
 		if sequenced && origin == 0 {
 			at, _ = e.Options.Uint(previousOption)
 		}
@@ -77,8 +78,8 @@ func (b *Broker) resume(s *subscription) {
 	}()
 }
 
-// sendFirstPosition sends a new resumable subscription that replays nothing its initial history position, after the events
-// that were queued before SUBSCRIBED. Called with s.mu held.
+// sendFirstPosition sends the initial history position to a new resumable subscription that has no history to replay. The
+// position follows the events that were queued before SUBSCRIBED. Called with s.mu held.
 func (s *subscription) sendFirstPosition() {
 	switch f := s.follower; {
 	case f == nil || !f.live:
@@ -90,7 +91,7 @@ func (s *subscription) sendFirstPosition() {
 }
 
 // deliverToFollowers sends a new event of the history to the resumable subscriptions, which receive a history position with
-// each event. Called with journal.mu held.
+// each event. Called with sequencer.mu held.
 func (b *Broker) deliverToFollowers(e *cluster.Event) {
 	if !b.journal.hadResumable {
 		return
@@ -134,13 +135,13 @@ func (d *delivery) writeToFollower(s *subscription) {
 }
 
 // detailsWithPosition returns the EVENT.Details of e with the subscriber's current history position added. Called with s.mu
-// or follower.sending held.
+// or resumeState.sendMu held.
 func (s *subscription) detailsWithPosition(e *cluster.Event) wamp.Dict {
 	return s.details(e, func(w *wamp.DictWriter) { w.Str(cursor.Key, s.follower.at.String()) })
 }
 
 // sendToFollower sends e to the resumable subscription s. If that fails, it notifies s of the gap instead. Called with s.mu
-// or follower.sending held.
+// or resumeState.sendMu held.
 func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.Dict) {
 	if err := s.send(e, details); err != nil {
 		b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
@@ -151,7 +152,7 @@ func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.
 }
 
 // notify sends the subscriber a notice with its current history position. kind is cursor.Start or cursor.Gap. Called with
-// s.mu or follower.sending held.
+// s.mu or resumeState.sendMu held.
 func (s *subscription) notify(kind string) { s.sendNotice(kind, false) }
 
 // sendNotice sends the subscriber an EVENT without a payload that carries kind and its current history position. If lost is
@@ -161,7 +162,7 @@ func (s *subscription) sendNotice(kind string, lost bool) {
 }
 
 // notice builds an EVENT without a payload that carries kind and the subscriber's current history position. Called with s.mu
-// or follower.sending held.
+// or resumeState.sendMu held.
 func (s *subscription) notice(kind string, lost bool) *wamp.Message {
 	w := wamp.StartDict(s.client.session.Format(), nil)
 	w.Str(cursor.NoticeKey, kind)
@@ -172,12 +173,12 @@ func (s *subscription) notice(kind string, lost bool) *wamp.Message {
 	return &wamp.Message{Type: wamp.Event, ID: s.id, Publication: wamp.RandomID(), Dict: w.Dict()}
 }
 
-// reportGaps warns each caught-up resumable subscription that may need history events for which this router is about to stop
-// waiting. Called with journal.mu held.
+// reportGaps is called when this router stops waiting for missing history events. It warns each caught-up resumable
+// subscription that may have needed them. Called with sequencer.mu held.
 func (b *Broker) reportGaps() { b.eachLiveFollower(b.reportGap) }
 
 // eachLiveFollower calls visit, with s.mu held, for each resumable subscription s that has caught up with the history.
-// Called with journal.mu held.
+// Called with sequencer.mu held.
 func (b *Broker) eachLiveFollower(visit func(s *subscription)) {
 	if !b.journal.hadResumable {
 		return

@@ -39,7 +39,7 @@ type topicHistory struct {
 	rule     HistoryRule
 	events   []*cluster.Event
 	byOrigin originIndex
-	lookup   *eventLookup // an index of events; nil unless a testament has needed it recently
+	lookup   *eventLookup // built on demand to publish testaments; otherwise nil
 	bytes    int
 	full     bool // true if older events were dropped
 
@@ -51,7 +51,7 @@ type topicHistory struct {
 	since uint64
 
 	// surplus is the number of oldest events that exceed the rule's limits, and are kept only for readers that are catching
-	// up (pins.go). surplusBytes is their size, which is included in bytes.
+	// up (replays.go). surplusBytes is their size, which is included in bytes.
 	surplus, surplusBytes int
 
 	droppedEvents *dropLog // the broker's record of dropped events
@@ -89,7 +89,7 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 	}
 }
 
-// inherit copies the start time and the record of dropped events from the previous history last, for each rule that is in
+// inherit copies the start time and the record of dropped events from the history that h replaces, for each rule that is in
 // both.
 func (h *history) inherit(last *history) {
 	h.mu.Lock()
@@ -325,9 +325,9 @@ func (h *history) matching(match wamp.Match, uri string) (events []*cluster.Even
 // copyStep is the number of events that copyFrom copies before it releases history.mu to let publishers run.
 const copyStep = 4096
 
-// copyFrom returns the events of t from first on, or from the start if first is nil. It omits the events beyond the rule's
-// limits (t.surplus). full is true if older events were dropped. It copies in steps, the newest events first, so that events
-// that are dropped meanwhile leave no hole.
+// copyFrom returns the events of t, beginning with the given event, or with the oldest if that is nil. It omits events that
+// exceed the rule's limits and are kept only for replays. full is true if older events were dropped. It copies in batches,
+// the newest events first, so that events that are dropped meanwhile leave no hole.
 func (h *history) copyFrom(t *topicHistory, first *cluster.Event) (events []*cluster.Event, full bool) {
 	var parts [][]*cluster.Event
 	for more := true; more; {
@@ -352,8 +352,8 @@ func (h *history) copyFrom(t *topicHistory, first *cluster.Event) (events []*clu
 	return slices.Concat(parts...), full
 }
 
-// publications returns the index range of all that lies within the filter's publication id bounds. The range is empty if a
-// bound's publication is not in all.
+// publicationRange returns the index range of the given events that lies within the filter's publication id bounds. The
+// range is empty if a bound names a publication that is not among the events.
 func (f *Filter) publications(all []*cluster.Event) (from, until int) {
 	from, until = 0, len(all)
 	find := func(id wamp.ID) int {

@@ -35,7 +35,8 @@ func (x originIndex) remove(e *cluster.Event) {
 		return
 	}
 	at := 0
-	// Events without an origin are sorted by arrival here, so the event with the oldest Stamp may not be first.
+	// Events without the id of a publishing router are sorted by arrival, so the event with the oldest timestamp may not be
+	// first.
 	if list[0] != e {
 		at, _ = slices.BinarySearchFunc(list, e, compareSequence)
 	}
@@ -43,15 +44,16 @@ func (x originIndex) remove(e *cluster.Event) {
 	list[0], x[e.Origin] = nil, list[1:]
 }
 
-// between returns the events of list whose history timestamp (sequenceOf) is greater than after and at most until. list must
+// eventsBetween returns the events of list whose history timestamp (sequenceOf) is in the interval (after, until]. list must
 // be sorted by that timestamp.
 func between(list []*cluster.Event, after, until uint64) []*cluster.Event {
 	list = list[sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > after }):]
 	return list[:sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > until })]
 }
 
-// scan returns the first stored events of a topic or pattern between the positions from and until, sorted by sequenceOf. end
-// is the position after all examined events, and more is true if the scan stopped early because of maxScan.
+// scan returns the oldest stored events of a topic or pattern between two history positions, in order. It examines a limited
+// number of events (maxScan). end is the position after the examined events, and more is true if the scan stopped at that
+// limit.
 func (h *history) scan(match wamp.Match, uri string, from, until cursor.Position) (events []*cluster.Event, end cursor.Position, more bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -82,8 +84,8 @@ func (h *history) scan(match wamp.Match, uri string, from, until cursor.Position
 	return slices.CompactFunc(events, func(a, b *cluster.Event) bool { return compareEvents(a, b) == 0 }), end, more // overlapping rules yield duplicates
 }
 
-// arrivedNear reports whether a matching event that no router has sequenced (Origin 0) arrived within clockMargin of the
-// time at.
+// arrivedNear reports whether a matching event without the id of a publishing router arrived within clockMargin of the given
+// time. Such events are ordered by their arrival, which differs between routers.
 func (h *history) arrivedNear(match wamp.Match, uri string, at uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -98,9 +98,9 @@ func (h *history) newest(e *cluster.Event) (newest, own uint64) {
 	return newest, own
 }
 
-// hasCopy reports whether this history already contains kept, an event from another router's history that no router has
-// sequenced (Origin 0). Each router may have given such an event a different timestamp, so it compares publication ids and
-// arrival times.
+// hasCopy reports whether this history already contains an event that was copied from another router's history. It is for
+// events without the id of a publishing router, to which each router may have given a different timestamp. So it compares
+// publication ids and arrival times.
 func (h *history) hasCopy(kept *cluster.Event) bool {
 	arrival, _ := kept.Options.Uint(previousOption)
 	_, copies := h.find(kept)

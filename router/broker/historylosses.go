@@ -34,8 +34,8 @@ type dropLog struct {
 	bytes   int
 }
 
-// dropKey identifies an entry of the dropLog. Events for selected subscribers (addressed) have a separate entry. They prove
-// no loss for other subscribers, so they must not replace the entry of an event for all.
+// dropKey identifies an entry in the log of events that were dropped from the history. Events for selected subscribers have
+// a separate entry. They prove no loss for other subscribers, so they must not replace the entry of an event for all.
 type dropKey struct {
 	topic     string
 	addressed bool
@@ -58,8 +58,8 @@ type dropEntry struct {
 	options wamp.Dict
 }
 
-// note records that e was dropped from the history of rule. It skips events with Origin 0, which each router numbers on its
-// own, so that they cannot be compared with a reader's position.
+// note records that e was dropped from the history of the given rule. It skips events without the id of a publishing router.
+// Each router orders those differently, so they cannot be compared with a reader's position.
 func (x *dropLog) note(rule HistoryRule, e *cluster.Event) {
 	key := dropKey{topic: e.Topic, addressed: mayHaveAudience(e.Options)}
 	if e.Origin == 0 || key.addressed && len(e.Options.Raw) > maxDropEntryOptions {
@@ -126,8 +126,8 @@ func (x *dropLog) anyBetween(reader *session.Session, from, until cursor.Positio
 	return false
 }
 
-// encode returns the log's entries for the history summary that is sent to other routers, so that they survive a rolling
-// update. Events for selected subscribers are left out.
+// encode returns the log's entries in the form that is sent to other routers with a copy of the history, so that they
+// survive a rolling update. Events for selected subscribers are left out.
 func (x *dropLog) encode() map[string]any {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -23,8 +23,8 @@ const (
 	originOption, previousOption = "origin", "previous"
 )
 
-// journal accepts ("admits") the history events of each publishing router ("origin") in their original order, and records
-// which events never arrived. This makes a history position mean the same on every router.
+// sequencer accepts the history events of each publishing router ("origin") in their original order, and records which
+// events never arrived. This makes a history position mean the same on every router.
 type journal struct {
 	// mu is locked after retained.mu, and before history.mu and subscription.mu.
 	mu           sync.Mutex
@@ -33,7 +33,9 @@ type journal struct {
 	lost         cursor.Position // for each publishing router, the last event that never arrived
 	hadResumable bool            // true once any subscription has asked for history positions
 	began        time.Time
-	overdue      bool // true if very late events must be reported as a loss; see noteAge
+	// hasVeryLateEvents is true if events have arrived so late that resuming clients may skip them. That must be reported as
+	// a possible loss.
+	overdue bool
 
 	// pending maps a publishing router to its events that wait for a missing predecessor, sorted by Stamp.
 	pending      map[uint32][]pendingEvent
@@ -46,8 +48,8 @@ type pendingEvent struct {
 	until time.Time
 }
 
-// sequenceOf returns the value by which e is compared with a history position: its Stamp or, if no router has sequenced it
-// (Origin 0), its arrival time.
+// sequenceOf returns the timestamp by which e is compared with a history position. That is the timestamp from its publishing
+// router or, if e names no such router (Origin 0), its arrival time.
 func sequenceOf(e *cluster.Event) uint64 {
 	if e.Origin == 0 {
 		return e.Previous
@@ -56,7 +58,7 @@ func sequenceOf(e *cluster.Event) uint64 {
 }
 
 // currentPosition returns the history position of a subscriber that has received all events accepted so far. Called with
-// journal.mu held.
+// sequencer.mu held.
 func (b *Broker) currentPosition() cursor.Position {
 	p := b.journal.admitted
 	p.Issuer, p.Time = b.journal.origin, b.clock.next()
@@ -64,16 +66,16 @@ func (b *Broker) currentPosition() cursor.Position {
 }
 
 // admitted returns the history position up to which this router has accepted each router's events in order. It locks
-// journal.mu.
+// sequencer.mu.
 func (b *Broker) admitted() cursor.Position {
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()
 	return b.journal.admitted
 }
 
-// noteAge sets j.overdue if the history position arrived includes new events that are very old, as after a long network
-// partition. A client's encoded position omits old entries, so it may wrongly appear to include those events. The next merge
-// of another router's history then reports a loss. Called with journal.mu held.
+// detectVeryLateEvents checks whether the given history position includes newly arrived events that are very old, as after a
+// long network partition. A resuming client could skip them, because its encoded position omits old timestamps. So the next
+// merge of another router's history then reports a possible loss. Called with sequencer.mu held.
 func (j *journal) noteAge(arrived cursor.Position) {
 	if now := time.Now(); now.Sub(j.began) > loadTime && arrived.Beyond(j.admitted).HasQuiet(now) {
 		j.overdue = true
@@ -81,7 +83,7 @@ func (j *journal) noteAge(arrived cursor.Position) {
 }
 
 // record adds e to the history, and delivers it to the resumable subscriptions once its router's earlier events have
-// arrived. A locally published event has no timestamp yet, and gets one greater than after.
+// arrived. A locally published event has no timestamp yet, and gets one that is greater than the second argument.
 func (b *Broker) record(e *cluster.Event, after uint64) {
 	j := &b.journal
 	j.mu.Lock()
@@ -160,8 +162,8 @@ func (b *Broker) postpone(e *cluster.Event) {
 	}
 }
 
-// admitPending accepts the queued events from the router origin that no longer wait for a predecessor. Predecessors with
-// timestamps up to complete are not waited for.
+// acceptPending accepts the queued history events from one publishing router that no longer wait for an earlier event.
+// Missing events with a timestamp <= complete are not waited for.
 func (b *Broker) admitPending(origin uint32, complete uint64) {
 	j := &b.journal
 	list := j.pending[origin]
@@ -178,8 +180,8 @@ func (b *Broker) admitPending(origin uint32, complete uint64) {
 	}
 }
 
-// skipHole stops waiting for the events that are missing before the first queued event from the router origin. It marks them
-// as lost, and sends gap notices.
+// skipMissingEvents stops waiting for the history events that are missing before the first queued event from one publishing
+// router. It marks them as lost, and warns resumable subscriptions of the gap.
 func (b *Broker) skipHole(origin uint32) {
 	j := &b.journal
 	missing := j.pending[origin][0].Previous

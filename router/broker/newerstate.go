@@ -10,8 +10,9 @@ import (
 
 // If a restart changes both a device's instance name and its testament, the device looks like a different client with the
 // same authid (successors.go). A different client's testament must be delivered, but a restarted device's retained event
-// must remain. So the broker does both. If a testament or another late event would replace the retained event of a newer,
-// open session with the same authid, it is delivered without being retained. The retained event is then delivered again.
+// must remain. So the broker does both. If an event on a session's behalf, such as a testament, would replace the retained
+// event of a newer, open session with the same authid, it is delivered without being retained. The retained event is then
+// delivered again.
 //
 // Each router repeats the retained event for its own subscribers. A single cluster-wide publication could overtake the
 // testament, which each router delivers at its own time when the device's previous router is lost.
@@ -44,7 +45,7 @@ type repetition struct {
 
 // deliverKeepingState stores and delivers e. An event published on a session's behalf, such as a testament, must not replace
 // a newer session's retained event. In that case the retained event is delivered again and returned; otherwise the second
-// result is nil. For an event on a session's behalf, successors.mu must be held.
+// result is nil. For an event on a session's behalf, recentPublishers.mu must be held.
 func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Client) (backpressure, *repetition) {
 	var state *cluster.Event
 	if o.retain {
@@ -55,7 +56,7 @@ func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Clien
 	}
 	o.retain = false
 	pressure := b.storeAndDeliver(e, o, except)
-	// Each router makes this decision itself, so forward the event to all routers like any retained event.
+	// Each router decides for itself whether to retain the event, so forward it to all routers like any retained event.
 	e.Everywhere = true
 	if e.Stamp == 0 {
 		e.Stamp = b.clock.after(state.Stamp)
@@ -63,8 +64,8 @@ func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Clien
 	return pressure, b.repeat(state, e)
 }
 
-// repeat delivers state, a retained event, again after late, an older session's event such as a testament. All routers
-// derive the same publication id and timestamp, so the history contains the repetition only once.
+// redeliverRetained delivers a retained event (state) again, so that it follows an older session's testament or similar
+// event (late). All routers derive the same publication id and timestamp, so the history contains the redelivery only once.
 func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 	owner, _ := authorOf(state)
 	e := &cluster.Event{
@@ -76,7 +77,8 @@ func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 		return nil // stored options are valid
 	}
 	o.retain = false
-	// Decide this before the publisher is excluded by session id below, which would keep the event out of the history.
+	// Decide now whether the history stores the event. Below, the publisher is excluded by session id, and events with such
+	// exclusions are never stored.
 	o.recorded = !o.audience.bySession() && b.history.Load().storesTopic(e.Topic)
 	if o.publisher != 0 {
 		if o.audience == nil {
@@ -89,8 +91,8 @@ func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 	return &repetition{event: e, audience: o.audience}
 }
 
-// exportRepetition passes a repeated retained event to the webhooks, which have already received the testament before it. r
-// may be nil.
+// exportRedelivered passes a retained event to the webhooks again, after they have received an older session's testament on
+// its topic. r may be nil.
 func (b *Broker) exportRepetition(r *repetition) {
 	if r != nil {
 		b.export(r.event, r.audience)

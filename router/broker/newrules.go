@@ -6,12 +6,12 @@ import "github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 // routers with a subscriber, and the others cannot detect that they are missing. So each router announces when it loads a
 // rule, and the routers that loaded it earlier report a gap.
 
-// newRuleOption is the option in which a router announces the HistoryRule.key of a rule that it has just loaded. Older
-// routers treat the announcement as an empty history summary.
+// newRuleOption is the event option in which a router announces a history rule that it has just loaded. Older routers read
+// the announcement as an empty report on the sender's history (summary.go).
 const newRuleOption = "new_rule"
 
-// announceNewRules notifies the other routers of each rule that the previous history last did not cover, because this router
-// may have published matching events without recording them.
+// announceNewRules notifies the other routers of each history rule that this router's previous rules did not cover, because
+// this router may have published matching events without recording them.
 func (b *Broker) announceNewRules(rules []HistoryRule, last *history) {
 	for _, rule := range rules {
 		if b.hadPublisher.Load() && !last.covers(rule.Match, rule.URI) {
@@ -21,8 +21,9 @@ func (b *Broker) announceNewRules(rules []HistoryRule, last *history) {
 	}
 }
 
-// noteNewRule handles another router's announcement that it has just loaded the history rule key. All earlier positions in
-// that history now result in a gap notice, and subscribers that have already resumed get the notice at once.
+// noteNewRule handles another router's announcement that it has just loaded a history rule, so that its earlier events may
+// be missing. Subscribers that resume from an earlier position are now warned of a gap, and those that have already resumed
+// are warned at once.
 func (b *Broker) noteNewRule(key string) {
 	b.journal.mu.Lock()
 	defer b.journal.mu.Unlock()

@@ -24,7 +24,7 @@ const (
 	// ownerBits is the size of the hash in ownerOption. All serializations, including JSON, represent 53-bit integers
 	// exactly.
 	ownerBits = 53
-	// ownersDegree is the degree of the B-tree owners.byWeight.
+	// btreeDegree is the degree of the B-tree that sorts clients and tenants by how much they retain.
 	ownersDegree = 16
 )
 
@@ -40,7 +40,8 @@ func (c *Client) markOwner(e *cluster.Event) {
 	}
 	name := s.Identity.AuthID
 	if shared.ForClient("", s.Identity.Attributes).Allows(auth.Publish, e.Topic) {
-		// The dot keeps tenant names apart from authids, because an authid with a dot never owns a topic.
+		// The leading dot keeps tenant names apart from authids, because an authid with a dot never matches {authid} in a
+		// permission.
 		name = "." + s.Identity.Attributes.Get(shared.UnfilledAttribute())
 	}
 	w := wamp.StartDict(e.Options.Format, make([]byte, 0, len(e.Options.Raw)+32))
@@ -64,11 +65,12 @@ type owner struct {
 
 func (o *owner) oldest() *list.Element { return firstOf(&o.events) }
 
-// firstOf returns the first value in elements, a list whose values are elements of retained.order.
+// firstOf returns the first value of a secondary list of retained events. Each value points to the event's element in the
+// realm's main list, retained.order.
 func firstOf(elements *list.List) *list.Element { return elements.Front().Value.(*list.Element) }
 
-// insertInOrder inserts at, an element of retained.order, into a list of such elements that is sorted by compareEvents. It
-// returns the new list element.
+// insertInOrder adds a retained event to a secondary list that is sorted by time, and returns the new list element. The
+// event is given, and stored, as its element in the realm's main list, retained.order.
 func insertInOrder(elements *list.List, at *list.Element) *list.Element {
 	for before := elements.Back(); before != nil; before = before.Prev() {
 		if compareEvents(eventAt(before.Value.(*list.Element)), eventAt(at)) <= 0 {
@@ -83,8 +85,8 @@ func eventAt(at *list.Element) *cluster.Event { return at.Value.(*cluster.Event)
 // owners indexes the retained events by the client or tenant that owns them, and tracks which are testaments. It decides
 // which event to drop when the realm is full. retained.mu guards it.
 type owners struct {
-	// bytesPerWeight is the number of bytes that add 1 to an event's weight: the realm's byte limit divided by its event
-	// limit.
+	// bytesPerWeight is the number of bytes that count as much as one more retained event when tenants' usage is compared:
+	// the realm's byte limit divided by its event limit.
 	bytesPerWeight int
 	byHash         map[uint64]*owner
 	// byWeight sorts the clients and tenants by how much they retain, the largest first. In a tie, the one with the oldest
@@ -99,8 +101,8 @@ type owners struct {
 	// testamentEntries.
 	testaments       list.List
 	testamentEntries map[*list.Element]testamentEntry
-	// toleratedWeight is how much a client or tenant may retain without ever losing events in preference to the realm's
-	// oldest testament.
+	// evictionExemptWeight applies when the realm is full and holds mostly testaments. If no client or tenant retains more
+	// than this, the realm's oldest testament is always the event that is dropped.
 	toleratedWeight int
 }
 
@@ -163,9 +165,9 @@ func (all *owners) remove(at *list.Element) {
 	all.byWeight.ReplaceOrInsert(o)
 }
 
-// nextToDrop returns the element of retained.order to drop when the realm is full. That is normally the oldest event of the
-// owner that stores most. If the realm's oldest event has no owner, it is dropped instead, unless one owner outweighs all
-// unowned events together.
+// nextToDrop returns the retained event to drop when the realm is full. That is normally the oldest event of the client or
+// tenant that stores most. If the realm's oldest event is accounted to no client or tenant, it is dropped instead, unless
+// one of them stores more than all such events together.
 func (all *owners) nextToDrop(order *list.List) *list.Element {
 	if 2*all.testaments.Len() > order.Len() {
 		return all.nextToDropAmongTestaments()

@@ -10,20 +10,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Publishers continue while a reader replays the history. So that the router's own slowness causes no gap, the reader pins
-// its position, and a full history keeps the reader's unread events beyond its limits (the surplus). Publishers wait for a
-// replay only if it would otherwise never end, or if there is no memory for the surplus. They never wait here for a slow
+// Publishers continue while a reader replays the history. So that the router's own slowness causes no gap, the reader
+// registers its position, and a full history keeps the reader's unread events beyond its limits. Publishers wait for a
+// replay only if it would otherwise never end, or if there is no memory for those events. They never wait here for a slow
 // client.
 
 const (
 	// maxReplayLag is the number of bytes by which a history replay may fall behind before publishers wait for it.
 	maxReplayLag = 8 << 20
-	// maxSurplus is the maximum number of bytes that a history rule keeps beyond its limits for replays, even if new readers
-	// keep pinning its oldest event.
+	// maxBytesOverLimit is the maximum number of bytes that a history rule keeps beyond its limits for replays, even if new
+	// readers still need its oldest event.
 	maxSurplus = 4 * maxReplayLag
 )
 
-// pin marks the position of a reader that replays the history, so that its unread events are not dropped. pins.mu guards it.
+// historyReplay holds the position of a reader that replays the history, so that its unread events are not dropped.
+// historyReplays.mu guards it.
 type pin struct {
 	match wamp.Match
 	uri   string
@@ -56,8 +57,8 @@ type pins struct {
 	changed sync.Cond // signaled when a history replay has advanced, paused or ended
 }
 
-// pinAt registers a reader of a topic or pattern, so that the history keeps the events after the position at. The caller
-// must call unpin.
+// registerReplay registers a reader of a topic or pattern, so that the history keeps the events after the given position.
+// The caller must call unregisterReplay.
 func (b *Broker) pinAt(match wamp.Match, uri string, at cursor.Position) *pin {
 	p := &pin{match: match, uri: uri, at: at}
 	b.changePins(func() { b.pins.all = append(b.pins.all, p) })
@@ -77,8 +78,8 @@ func (b *Broker) movePin(p *pin, to cursor.Position, sentBytes int) {
 	})
 }
 
-// changePins calls change with pins.mu held. It then drops the events beyond the history's limits that no reader needs any
-// more, and wakes the waiting publishers.
+// updateReplays calls change with historyReplays.mu held. It then drops the events beyond the history's limits that no
+// reader needs any more, and wakes the waiting publishers.
 func (b *Broker) changePins(change func()) {
 	b.pins.mu.Lock()
 	change()

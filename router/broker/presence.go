@@ -14,11 +14,12 @@ import (
 // its last retained event on each testament's topic is still its true state, so the router publishes that event again.
 
 const (
-	// earlyRetained is the number of a session's retained events that are tagged with their author although the session has
-	// no testament on their topic. Many clients publish their state before they add the testament.
+	// maxTaggedWithoutTestament is how many of a session's retained events carry the session's identity although it has no
+	// testament on their topic. Routers need the identity to recognize obsolete testaments, and many clients publish their
+	// state before they add the testament.
 	earlyRetained = 8
-	// maxStateSize is the size of the largest retained event that is remembered so that RestorePresence can publish it
-	// again.
+	// maxRepublishedEventSize is the size of the largest retained event that is remembered for a session, to be published
+	// again if other routers publish the session's testament by mistake; see RestorePresence.
 	maxStateSize = 8 << 10
 )
 
@@ -106,8 +107,8 @@ func (c *Client) prunePresence(testaments []testament) {
 	})
 }
 
-// rememberState sets t.state to the topic's last retained event if this session published it and it fits maxStateSize, and
-// otherwise to nil. It reports whether t.state is set.
+// rememberLastRetained stores the topic's last retained event in t, if this session published it and it is small enough.
+// Otherwise it stores nil. It reports whether it stored an event.
 func (c *Client) rememberState(t *presenceTopic) bool {
 	store := &c.broker.retained
 	store.mu.RLock()

@@ -180,9 +180,8 @@ func (b *Broker) publish(e *cluster.Event, o *options, except *Client) *subscrip
 	return pressure.slow
 }
 
-// storeAndDeliver stores an event that is retained or part of a history, and then delivers it on
-// this replica. So a subscriber that has received an event finds it in the history. An event from
-// this replica has no Stamp yet.
+// storeAndDeliver stores an event that is retained or part of a history, and then delivers it on this router. So a
+// subscriber that has received an event finds it in the history. A locally published event has no timestamp (Stamp) yet.
 func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) backpressure {
 	if w := b.watched.Load(); w != nil && w.topics[e.Topic] {
 		e.Everywhere = true
@@ -201,8 +200,8 @@ func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) b
 		newest = b.retained.newest(e.Topic)
 	}
 	if o.recorded {
-		// The publisher's router lacks the history rule. Assign a Stamp, or record would treat the event as published
-		// locally.
+		// The publisher's router lacks the history rule, and has set no timestamp. Set one, or Broker.record would treat the
+		// event as published locally.
 		if o.remote && e.Stamp == 0 {
 			e.Stamp = b.clock.after(newest)
 		}

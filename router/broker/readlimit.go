@@ -9,12 +9,12 @@ import (
 const (
 	// maxLockedBytes is the maximum total size of stored events that may be sent while holding a lock that publishers need.
 	maxLockedBytes = 16 << 10
-	// maxSearchWithoutPermit is the largest number of stored events that may be searched without a permit from
-	// Broker.readPermits.
+	// maxSearchWithoutPermit is the largest number of stored events that may be searched without acquiring the semaphore
+	// that limits concurrent readers.
 	maxSearchWithoutPermit = 256
 )
 
-// areSmall reports whether the total size of events is at most maxLockedBytes.
+// maySendUnderLock reports whether events are small enough in total to be sent while publishers are blocked.
 func areSmall(events []*cluster.Event) bool {
 	bytes := 0
 	for _, e := range events {

@@ -57,8 +57,8 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position,
 	defer h.mu.Unlock()
 	applies := HistoryRule.sharesTopic
 	if !slices.ContainsFunc(h.topics, func(t *topicHistory) bool { return t.rule.sharesTopic(match, uri) }) {
-		// Fall back to the looser test. Readers of a pattern that shares no topic with any rule still rely on getting
-		// positions and gap notices.
+		// Fall back to the inexact test for overlap. Subscribers to a pattern that shares no topic with any history rule
+		// still rely on getting history positions and warnings of gaps.
 		applies = HistoryRule.overlaps
 	}
 	for _, t := range h.topics {
@@ -69,8 +69,8 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position,
 	return dropped, since
 }
 
-// awaitHistory waits up to missingEventWait if the local history began just now and after the position from. A router that has just
-// started may still receive the missing events from the other routers.
+// awaitHistory waits a few seconds at most if the local history began just now, and later than the given position. A router
+// that has just started may still receive the missing events from the other routers.
 func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string, from cursor.Position) {
 	ctx, cancel := context.WithTimeout(ctx, missingEventWait)
 	defer cancel()
@@ -89,34 +89,36 @@ func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string,
 type page struct {
 	gap  bool // events before start may be missing
 	more bool // there are events after end
-	// rewound is true if end.Time is earlier than the time of start or of an event, because another router's clock is ahead.
-	// A further page that starts at end could repeat events.
+	// mayRepeatEvents is true if the next page could repeat events. That happens if another router's clock is ahead, so that
+	// the page's end position has an earlier time than its start or one of its events.
 	rewound    bool
 	start, end cursor.Position
 	events     []*cluster.Event
 }
 
-// pageAfter returns the next page of history events of a topic or pattern after the position from. Called with journal.mu
+// pageAfter returns the next page of history events of a topic or pattern after the given position. Called with sequencer.mu
 // held.
 func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) page {
 	j, h := &b.journal, b.history.Load()
 	missing, since := h.bounds(match, uri)
-	// Skip this for an estimated position (Issuer 0), which may lie just before the history began.
+	// Events from before the history began count as missing only if a router issued the position. A position that was
+	// estimated from a time (Issuer 0) may lie just before that beginning.
 	if missing = missing.Union(j.lost); from.Issuer != 0 {
 		missing = missing.With(0, since)
 	}
 	p := page{gap: !from.Includes(missing), start: from.Union(missing)}
-	// Events with Origin 0 are ordered by arrival. If another router issued the position, such an event may have arrived
-	// after the position there and before it here.
+	// Events without the id of a publishing router are ordered by arrival. If another router issued the position, such an
+	// event may have arrived after the position there and before it here.
 	p.gap = p.gap || from.Issuer != j.origin && from.Issuer != 0 && h.arrivedNear(match, uri, from.Time)
 	after := p.start
 	after.Time = from.Time
 	events, examined, more := h.scan(match, uri, after, j.admitted.With(0, math.MaxUint64))
-	// Check again, because the Store drops events without holding journal.mu.
+	// Check for dropped events again, because a shortage of memory drops events without sequencer.mu.
 	if dropped, _ := h.bounds(match, uri); !p.start.Includes(dropped) {
 		p.gap, p.start = true, p.start.Union(dropped)
 	}
-	// The next page no longer starts at an estimated position, so its start must not precede the history.
+	// Move the start up to the beginning of the history. Only an estimated position may precede that without a gap, and the
+	// next page starts at an exact position.
 	p.start = p.start.With(0, since)
 	p.start.Issuer = j.origin
 	p.events = events
@@ -154,8 +156,9 @@ func (b *Broker) readableBy(to *session.Session, p page, answer *access.Answer) 
 	return p
 }
 
-// HistoryAfter returns the next stored events after the encoded position after, and the position that follows them. If after
-// is empty, it returns only the current position. gap is true if events may be missing. Only the field Answer of f is used.
+// HistoryAfter returns the stored events that follow an encoded history position, and the position after those events. If
+// the given position is empty, it returns only the current position. gap is true if events may be missing. Of the filter,
+// only f.Answer is used.
 func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after string, f Filter) (events []*cluster.Event, next string, gap bool, err error) {
 	if _, since := b.history.Load().bounds(match, uri); since == 0 {
 		return nil, "", false, errNoHistory

@@ -19,7 +19,8 @@ const maxPreparedBytes = 768 << 10
 // preparedAnswer holds the events to send after SUBSCRIBED, selected and converted in advance without a lock. The zero value
 // means that nothing was prepared.
 type preparedAnswer struct {
-	// latest[i] holds the retained events to send for subscription.waiting[i]. Requests that were added later have no entry.
+	// retainedPerRequest[i] holds the retained events to send for the subscription's i-th unanswered SUBSCRIBE. Requests
+	// that were added later have no entry.
 	latest [][]*cluster.Event
 	// converted maps an event to a copy whose payload is in the subscriber's serialization.
 	converted map[*cluster.Event]*cluster.Event
@@ -46,7 +47,7 @@ func (b *Broker) answerWithRetained(s *subscription) {
 	prepared := b.prepareAnswer(s)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.ready { // answerIfOverdue may have sent SUBSCRIBED meanwhile
+	if !s.ready { // a publisher may have sent SUBSCRIBED meanwhile, because the event queue was full
 		b.answerLocked(nil, s, prepared)
 	}
 }
@@ -126,7 +127,7 @@ func (b *Broker) sendRetained(s *subscription, events []*cluster.Event, prepared
 	}
 }
 
-// writeRetained sends one retained event. If the answer was prepared in advance, the session compresses the event later,
+// writeRetained sends one retained event. If the events were converted in advance, the session compresses the event later,
 // without s.mu. Called with s.mu held.
 func (s *subscription) writeRetained(e *cluster.Event, prepared preparedAnswer) error {
 	if prepared.latest == nil {

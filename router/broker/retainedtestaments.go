@@ -16,20 +16,21 @@ const (
 	// testamentOption is the option key with which routers mark a retained event as a testament. Older routers ignore it,
 	// but forward it.
 	testamentOption = "testament"
-	// An owner of retained events stores far more than another if it has more than farMoreFactor times the other's weight,
-	// and more than 1/toleratedWeightDivisor of the realm's limit. The second condition protects a device that retains a few
-	// topics.
+	// A client or tenant loses its own retained events before another's testament if it stores more than heavyTenantFactor
+	// times as much as the other, and more than 1/evictionExemptDivisor of the realm's limit. The second condition protects
+	// a device that retains a few topics.
 	farMoreFactor          = 2
 	toleratedWeightDivisor = 100
 )
 
-// markTestament adds testamentOption to a retained event.
+// markTestament adds an option to a retained event that identifies it as a testament.
 func markTestament(e *cluster.Event) {
 	e.Options = extend(e.Options, e.Options.Format, nil, func(w *wamp.DictWriter) { w.Bool(testamentOption, true) })
 }
 
 // isTestament reports whether a retained event is a testament. Testaments from routers before 0.9.0 lack testamentOption,
-// and survive an upgrade. They are recognized by their author option, unless the client left with GOODBYE.
+// and survive an upgrade. They are recognized by the publisher identity in their options, unless the client left with
+// GOODBYE.
 func isTestament(e *cluster.Event) bool {
 	if marked, _ := e.Options.Bool(testamentOption); marked {
 		return true
@@ -38,15 +39,16 @@ func isTestament(e *cluster.Event) bool {
 	return named && by.late && by.testament == testamentHash(e)^by.client<<1
 }
 
-// testamentEntry holds a retained testament's list elements in owners.testaments and, if it has an owner, in
-// owner.testaments.
+// testamentEntry locates a retained testament in the realm's list of testaments, and in the list of the client or tenant
+// that it is accounted to, if any.
 type testamentEntry struct {
 	inRealm *list.Element
 	owner   *owner
 	inOwner *list.Element
 }
 
-// addTestament indexes an element of retained.order if it is a testament. o is nil for an event without an owner.
+// addTestament adds a retained event to the lists of testaments, if it is a testament. o is the client or tenant that the
+// event is accounted to, or nil.
 func (all *owners) addTestament(at *list.Element, o *owner) {
 	if !isTestament(eventAt(at)) {
 		return
@@ -58,7 +60,7 @@ func (all *owners) addTestament(at *list.Element, o *owner) {
 	all.testamentEntries[at] = p
 }
 
-// removeTestament removes an element of retained.order from the lists of testaments, if it is a testament.
+// removeTestament removes a retained event from the lists of testaments, if it is a testament.
 func (all *owners) removeTestament(at *list.Element) {
 	p, found := all.testamentEntries[at]
 	if !found {
@@ -72,13 +74,14 @@ func (all *owners) removeTestament(at *list.Element) {
 }
 
 // nextToDropAmongTestaments returns the event to drop while most retained events are testaments. That is the oldest
-// testament, unless another owner stores far more than that testament's owner.
+// testament, unless some client or tenant stores far more than the one that left this testament.
 func (all *owners) nextToDropAmongTestaments() *list.Element {
 	oldest := firstOf(&all.testaments)
 	if len(all.byHash) == 0 {
 		return oldest
 	}
-	tolerated := all.unowned // for a testament without an owner, compare with all unowned events together
+	// If the testament is accounted to no client or tenant, compare with all such events together.
+	tolerated := all.unowned
 	if o := all.testamentEntries[oldest].owner; o != nil {
 		tolerated = farMoreFactor * o.weight
 	}
@@ -86,7 +89,8 @@ func (all *owners) nextToDropAmongTestaments() *list.Element {
 	switch {
 	case heaviest.weight <= max(tolerated, all.toleratedWeight):
 		return oldest
-	// An owner with mostly testaments is a tenant. Its departed users' testaments must not displace its other events.
+	// If the largest holder of retained events has mostly testaments, it is a tenant. The testaments of its departed clients
+	// must not displace its other events.
 	case 2*heaviest.testaments.Len() > heaviest.events.Len():
 		return firstOf(&heaviest.testaments)
 	}

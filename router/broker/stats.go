@@ -37,7 +37,7 @@ type Stats struct {
 	Delivered     uint64            // events written to subscribers on this replica
 	Dropped       map[string]uint64 // maps a Reason's name to the number of dropped events
 	Refused       uint64            // subscriptions refused because of the per-session limit
-	RefusedFull   uint64            // subscriptions and testaments for which Limits.Lasting had no room
+	RefusedFull   uint64            // subscriptions and testaments refused for lack of memory (Limits.Lasting)
 	Retained      int               // number of retained events
 	RetainedBytes int
 	History       int // number of events in the history

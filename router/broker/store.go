@@ -54,7 +54,7 @@ func (l *Limits) storable(e *cluster.Event) bool {
 }
 
 // makeRoom drops stored events until they are within their memory limits again. It may wait for history replays that fall
-// behind or still need those events (pins.go), so the caller must hold no lock that a replay needs.
+// behind or still need those events (replays.go), so the caller must hold no lock that a replay needs.
 func (b *Broker) makeRoom(via *backlog.Via) {
 	for b.pins.anyRunning((*pin).fallsBehind) || !b.limits.Store.makeRoom(b) {
 		via.BeforeWait()
@@ -62,9 +62,9 @@ func (b *Broker) makeRoom(via *backlog.Via) {
 	}
 }
 
-// makeRoom drops events after the broker stored has added one. It first enforces the memory cap of that broker's realm, and
-// then drops events of the largest realm until the store is no longer full. It returns false if it stopped at an event that
-// a replay in stored's realm still needs. The caller must hold no lock.
+// makeRoom drops stored events after the given broker has added one. It first enforces the memory cap of that broker's
+// realm, and then drops events of the largest realm until the store is no longer full. It returns false if it stopped at an
+// event that a history replay in the given broker's realm still needs. The caller must hold no lock.
 func (s *Store) makeRoom(stored *Broker) bool {
 	for most := stored.limits.Cap.Limit() / storeShare; most > 0 && stored.memory.Used() > most; {
 		if stored.history.Load().oldestIsPinned() {

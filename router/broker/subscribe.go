@@ -30,9 +30,9 @@ type subscription struct {
 	// mu is held while anything is sent for the subscription, so that no event precedes SUBSCRIBED
 	// or follows UNSUBSCRIBED.
 	mu sync.Mutex
-	// beginning is true while the goroutine that reads the connection is in Realm.Subscribe, or has not yet handled a
-	// SUBSCRIBE that was read ahead. confirmed is true once all routers forward the events. Only that goroutine clears
-	// beginning, and it then sends SUBSCRIBED if confirmed is already set.
+	// settingUp is true until the goroutine that reads the connection has handled the SUBSCRIBE and returned from
+	// Realm.Subscribe. confirmed is true once all routers forward the events. Only that goroutine clears settingUp, and it
+	// then sends SUBSCRIBED if confirmed is already set.
 	beginning, confirmed bool
 	ready                bool        // true once SUBSCRIBED was sent
 	ended                bool        // UNSUBSCRIBED was sent, or the session has ended
@@ -136,8 +136,8 @@ func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
 	return nil
 }
 
-// begin creates a subscription and announces it to the cluster. r is nil if the SUBSCRIBE has only been read ahead, and is
-// handled later. Called with c.mu held.
+// begin creates a subscription and announces it to the cluster. r is nil if the subscription is started in advance, while
+// its SUBSCRIBE still waits behind other requests. Called with c.mu held.
 func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription, error) {
 	limits := &c.broker.limits
 	if len(c.subscriptions) >= limits.Subscriptions {
@@ -175,8 +175,8 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 // addRequest appends r to the SUBSCRIBE requests of s that wait for an answer. From then on, events are delivered to s, or
 // queued until SUBSCRIBED. Events that were retained earlier are sent with the answer, if r asks for them.
 func (b *Broker) addRequest(s *subscription, r request) {
-	// A repeated SUBSCRIBE also gets only the short search. During the long search below, live events would overtake its
-	// retained events.
+	// Only a new pattern subscription gets the full search for retained events below. For a repeated SUBSCRIBE, live events
+	// would overtake the retained events during that search.
 	if !r.retained || s.match == wamp.Exact || !s.beginning {
 		b.activate(s, &r, b.limits.RetainedReply)
 		return
@@ -188,7 +188,7 @@ func (b *Broker) addRequest(s *subscription, r request) {
 		selected := b.selectRetained(s, r)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.waiting[0].events = selected // while s.beginning is set, r is the only waiting request
+		s.waiting[0].events = selected // r is the only unanswered request of a new subscription
 	}
 }
 
@@ -228,8 +228,8 @@ func (b *Broker) answer(via *backlog.Via, s *subscription) {
 	b.answerLocked(via, s, preparedAnswer{})
 }
 
-// answerLocked sends SUBSCRIBED and the retained events for each waiting request, and then the queued events. It selects and
-// converts any events that prepared lacks. Called with s.mu held.
+// sendSubscribedLocked sends SUBSCRIBED and the retained events for each waiting request, and then the queued events. It
+// selects and converts any events that were not prepared in advance. Called with s.mu held.
 func (b *Broker) answerLocked(via *backlog.Via, s *subscription, prepared preparedAnswer) {
 	if s.ended {
 		return
@@ -325,16 +325,18 @@ func (b *Broker) end(s *subscription, force bool) bool {
 	return true
 }
 
-// PrepareSubscribe starts the subscription for a SUBSCRIBE that was read ahead. Subscribe receives the same message after
-// the session's earlier messages have been handled. PrepareSubscribe ignores invalid or unauthorized requests, which
-// Subscribe then refuses.
+// PrepareSubscribe starts a subscription in advance, while its SUBSCRIBE waits behind the session's earlier messages.
+// Subscribe receives the same message after those have been handled. PrepareSubscribe ignores invalid or unauthorized
+// requests, which Subscribe then refuses.
 func (c *Client) PrepareSubscribe(m *wamp.Message) {
 	o, err := parseSubscribe(m.Dict)
 	if err != nil || c.session.CheckURI(m.URI, o.match) != nil {
 		return
 	}
 	if o.retained && o.match != wamp.Exact {
-		return // the queue of events before SUBSCRIBED could overflow while addRequest waits for a permit
+		// The search for retained events may have to wait, and the queue of events before SUBSCRIBED could overflow
+		// meanwhile.
+		return
 	}
 	d := access.Decide(c.session.Role(), access.Request{Action: auth.Subscribe, Match: o.match, URI: m.URI}, nil)
 	if d.Ask != nil || !d.Allows(auth.Subscribe) {
@@ -386,8 +388,8 @@ type answerWriter interface{ AnswerVia() *backlog.Via }
 
 var _ answerWriter = (*cluster.Realm)(nil)
 
-// answerVia returns the backlog.Via, which batches writes, of the goroutine on which the realm confirms subscriptions. It
-// returns nil if the realm has none.
+// confirmationWriteBatch returns the object that batches the writes of the goroutine on which the cluster confirms
+// subscriptions. It returns nil if the Realm does not batch writes.
 func (b *Broker) answerVia() *backlog.Via {
 	if w, ok := b.realm.(answerWriter); ok {
 		return w.AnswerVia()
@@ -405,7 +407,7 @@ func (c *Client) answerLate(s *subscription) {
 	}
 }
 
-// answerAll sends SUBSCRIBED and the retained events for each subscription in c.late, until that queue is empty.
+// drainSubscribedQueue sends SUBSCRIBED and the retained events for each queued subscription, until the queue is empty.
 func (c *Client) answerAll() {
 	for s := c.nextLate(); s != nil; s = c.nextLate() {
 		c.broker.answerWithRetained(s)

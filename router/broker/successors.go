@@ -27,7 +27,7 @@ import (
 // A testament that is not retained may be a message rather than a state, such as "one user less". It is dropped only if no
 // third session uses the same authid.
 //
-// Events identify their publishing session (author.go), and each router decides from the events that it has delivered. So a
+// Events identify their publishing session (publisheridentity.go), and each router decides from the events that it has delivered. So a
 // subscriber gets the testament before the new session's publication, or not at all.
 
 const (
@@ -53,11 +53,12 @@ type sessionLister interface {
 
 var _ sessionLister = (*cluster.Realm)(nil)
 
-// successors records the recent publishers that may make an earlier session's testament obsolete. It keeps the newest
-// session for each key. A key is an author.testament, or a result of instanceKey, stateKey, replacedKey or firstKey.
+// recentPublishers records the sessions whose recent events may make an earlier session's testament obsolete, as when a
+// device has reconnected. It keeps the newest session for each key. A key is the hash of a testament, or of a topic together
+// with a client or session.
 type successors struct {
-	// mu guards the fields, and is held while a testament or another late event is delivered. It is locked before
-	// retained.mu.
+	// mu guards the fields, and is held while a testament or another event on a session's behalf is delivered. It is locked
+	// before retained.mu.
 	mu    sync.Mutex
 	byKey map[uint64]successor
 	sweep *time.Timer // removes expired entries; nil while byKey is empty
@@ -68,21 +69,25 @@ type successor struct {
 	noted int64 // when the entry was recorded, in Unix microseconds
 }
 
-// replacedKey returns the key in successors.byKey for the publisher that replaced the retained event of session on topic.
+// replacedRetainedKey returns the key, in the table of recent publishers, for the publisher that replaced the given
+// session's retained event on topic.
 func replacedKey(topic string, session wamp.ID) uint64 {
 	return xxhash.Sum64String(topic) ^ uint64(session)
 }
 
-// instanceKey returns the key in successors.byKey for publications on topic with the authid and instance name of by.
+// instanceKey returns the key, in the table of recent publishers, for publications on topic with the given publisher's
+// authid and instance name.
 func instanceKey(topic string, by author) uint64 {
 	return xxhash.Sum64String(topic) ^ by.client ^ bits.Reverse64(by.instance)
 }
 
-// stateKey returns the key in successors.byKey for retained events on topic with the authid and instance name of by. Other
-// publications do not suppress a testament, because all processes of a pod share one instance name.
+// instanceRetainedKey returns the key, in the table of recent publishers, for retained events on topic with the given
+// publisher's authid and instance name. Its other publications do not suppress a testament, because all processes of a pod
+// share one instance name.
 func stateKey(topic string, by author) uint64 { return ^instanceKey(topic, by) }
 
-// firstKey returns the key in successors.byKey for a client that has published the first retained event of topic.
+// firstRetainedKey returns the key, in the table of recent publishers, for a client that has published the first retained
+// event of topic.
 func firstKey(topic string, client uint64) uint64 { return ^xxhash.Sum64String(topic) ^ client }
 
 // isSessionOpen reports whether the session is open at any router.
@@ -101,9 +106,9 @@ func (b *Broker) isCurrent(s successor) bool {
 	return young && (time.Since(time.UnixMicro(s.noted)) < assumeOpenFor || b.isSessionOpen(s.session))
 }
 
-// isDifferentClient reports whether s is a different client than by, the author of a testament. It uses the latest entry of s's
-// session, because an entry from before that session added its testament lacks the testament's hash. Called with
-// successors.mu held.
+// isDifferentClient reports whether the recent publisher s is a different client than the one that left a testament (by). It
+// uses the latest entry of s's session, because an entry from before that session added its own testament lacks the
+// testament's hash. Called with recentPublishers.mu held.
 func (b *Broker) isDifferentClient(s successor, by author, topic string) bool {
 	if latest := b.successors.byKey[instanceKey(topic, s.author)]; latest.session == s.session {
 		s = latest
@@ -111,8 +116,8 @@ func (b *Broker) isDifferentClient(s successor, by author, topic string) bool {
 	return s.isDifferentClient(by)
 }
 
-// areOnlySessions reports whether the sessions of s and by are the only ones with their authid. It returns false for
-// anonymous clients.
+// areOnlySessions reports whether the two given sessions are the only ones with their authid. It returns false for anonymous
+// clients.
 func (b *Broker) areOnlySessions(s successor, by author) bool {
 	realm, ok := b.realm.(sessionLister)
 	if !ok || by.client == 0 {
@@ -128,9 +133,9 @@ func (b *Broker) areOnlySessions(s successor, by author) bool {
 	return only
 }
 
-// noteAuthor records that by, the publisher of e, may make earlier sessions' testaments obsolete. It runs before e is stored
-// and delivered. If the topic's retained event was published on behalf of the same client's earlier session, as a testament
-// is, noteAuthor removes it, because it can have a later timestamp than e.
+// recordPublisher records the publisher of e, since it may make earlier sessions' testaments obsolete. It runs before e is
+// stored and delivered. It also removes the topic's retained event if that was published on behalf of the same client's
+// earlier session, as a testament is, because it can have a later timestamp than e.
 func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 	b.successors.mu.Lock()
 	defer b.successors.mu.Unlock()
@@ -164,8 +169,8 @@ func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
 	}
 }
 
-// addSuccessor records under key that the session by may make an earlier session's testament obsolete. It does nothing if
-// the table is full or a newer open session holds that key. Called with successors.mu held.
+// addRecentPublisher records under key that the given session may make an earlier session's testament obsolete. It does
+// nothing if the table is full or a newer open session holds that key. Called with recentPublishers.mu held.
 func (b *Broker) addSuccessor(key uint64, by author) {
 	all := &b.successors
 	known, ok := all.byKey[key]

@@ -32,7 +32,7 @@ func ParseScope(s string) (Scope, error) {
 }
 
 // testaments holds the testaments of one session. Only the goroutine that reads the session's connection accesses it, except
-// for the field presence.
+// for the field topics.
 type testaments struct {
 	list  []testament // in the order in which they were added
 	bytes int
@@ -163,8 +163,8 @@ func (c *Client) publishTestaments() {
 			if !access.Decide(c.session.Role(), r, t.answer).Allows(auth.Publish) {
 				continue
 			}
-			// After a GOODBYE the client expects its testaments now, so clear author.late, which would let a newer session
-			// suppress them.
+			// After a GOODBYE the client expects its testaments now. Publish them as its own events, so that a newer session
+			// cannot suppress them.
 			if c.session.SaidGoodbye() {
 				t.event.Options = c.authorOn(nil).addTo(t.event.Options)
 			}
@@ -239,7 +239,7 @@ func encodeTestament(e *cluster.Event, who *auth.Identity, stamp uint64) []byte 
 // testamentAttributes reads the attributes of a session from its encoded testament.
 type testamentAttributes []byte
 
-// Get implements ownuris.Attributes.
+// Get returns the value of the session's attribute with this name. It implements ownuris.Attributes.
 func (content testamentAttributes) Get(name string) string {
 	field, ok := wamp.Dict{Format: wamp.MessagePack, Raw: content}.Get("attributes")
 	if !ok {

@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Unread returns how many stored events of a topic or pattern lie after the reader's position from, and which share of the
-// history they span. Its cost grows with the number of stored events after that position.
+// Unread returns how many stored events of a topic or pattern lie after the reader's history position, and which share of
+// the history they span. Its cost grows with the number of stored events after that position.
 func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, from cursor.Position) contract.Unread {
 	h := b.history.Load()
 	wanted := topicFilter(reader, match, uri, nil)
@@ -54,8 +54,8 @@ func topicFilter(reader *session.Session, match wamp.Match, uri string, answer *
 	}
 }
 
-// audienceFilter returns a function that reports whether an event with the stored options is addressed to reader. It caches
-// its results, because the reader's session is blocked during a scan. The cache key omits the origin and predecessor that
+// audienceFilter returns a function that reports whether the eligible and exclude options of a stored event admit reader. It
+// caches its results, because the reader's session is blocked during a scan. The cache key omits the ordering options that
 // [Broker.record] appends, which differ for each event.
 func audienceFilter(reader *session.Session) func(stored wamp.Dict) bool {
 	const maxKnown = 1024
@@ -85,7 +85,7 @@ func isAddressedTo(reader *session.Session, given wamp.Dict) bool {
 	return err == nil && o.audience.admits(reader)
 }
 
-// tail returns a copy of t's events, starting at the first event after the position from.
+// tail returns a copy of t's events, starting at the first event after the given history position.
 func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
 	var oldest []*cluster.Event // the first unread event from each publishing router
 	h.mu.Lock()
@@ -102,8 +102,8 @@ func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
 	return events
 }
 
-// notifySkip sends a gap notice to s, whose history position has jumped forward from the position from. The notice states
-// whether an event was certainly lost. Called with s.mu held.
+// notifySkip warns s that it may have missed events, because its history position has jumped forward. The argument is the
+// position before the jump. The warning states whether an event was certainly lost. Called with s.mu held.
 func (b *Broker) notifySkip(s *subscription, from cursor.Position) {
 	reader := s.client.session
 	lost := b.droppedEvents.anyBetween(reader, from, s.follower.at, topicFilter(reader, s.match, s.uri, s.answer.Load()))

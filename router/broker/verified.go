@@ -17,9 +17,9 @@ import (
 // compared with values verified at log-in.
 const verifiedOption = "verified"
 
-// verify marks the attributes in o.audience that the realm declares as verified. For such an attribute, an option
-// eligible_NAME without a list of values matches no subscriber. It returns an error if an option for such an attribute is
-// malformed.
+// verify makes the options eligible_NAME and exclude_NAME compare the value from the subscriber's log-in, not from its
+// HELLO, if the realm declares the attribute NAME. For such an attribute, eligible_NAME without a list of values matches no
+// subscriber, and a malformed option is an error.
 func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 	if !o.byAttribute {
 		return nil
@@ -45,8 +45,9 @@ func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 	return malformed
 }
 
-// verifyAudience logs questionable options of the client's publication, and applies the realm's declared attributes with
-// options.verify. If it returns an error, the publication must be refused.
+// verifyAudience logs publish options that may not select the intended subscribers. For attributes that the realm declares,
+// it makes the options compare the values that were verified at log-in. If it returns an error, the publication must be
+// refused.
 func (c *Client) verifyAudience(topic string, o *options, given wamp.Dict) error {
 	if !o.byAttribute && !o.misspelt && !o.nullList {
 		return nil
@@ -55,8 +56,8 @@ func (c *Client) verifyAudience(topic string, o *options, given wamp.Dict) error
 	return o.verify(given, c.session.Access.Load())
 }
 
-// parseForDelivery parses the options of a forwarded or stored event, and marks the attributes that rules currently declares
-// as verified.
+// parseForDelivery parses the options of a forwarded or stored event. Options that select subscribers by an attribute that
+// the realm currently declares will compare the value that was verified at log-in.
 func parseForDelivery(d wamp.Dict, rules *auth.Realm) (options, error) {
 	o, err := parseForwarded(d)
 	_ = o.verify(d, rules) // only the publisher's router rejects malformed options

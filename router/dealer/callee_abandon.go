@@ -23,8 +23,8 @@ const (
 // abandonedCaller replaces the caller of an invocation whose call has ended. It drops the callee's answers.
 type abandonedCaller struct {
 	since time.Time
-	// expiry ends the invocation, which frees its place in the callee's concurrency limit. It is nil if the invocation stays
-	// open until the callee answers; see abandonTimeout.
+	// expiry is the timer that ends the unanswered invocation, so that it no longer counts against the callee's concurrency
+	// limit. It is nil if the invocation stays open until the callee answers; see abandonTimeout.
 	expiry *time.Timer
 }
 

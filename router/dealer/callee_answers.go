@@ -91,9 +91,9 @@ func (cl *calleeSide) parseYieldOptions(options wamp.Dict) bool {
 // Error handles ERROR of an INVOCATION.
 func (cl *calleeSide) Error(m *wamp.Message) { cl.FailInvocation(m, false) }
 
-// FailInvocation handles ERROR like Error. If mayHaveRun is true, the callee may have executed the call, so
-// wamp.error.unavailable does not reroute it: the caller could otherwise be told that the call has not run. The call is
-// reported as lost instead, and is sent again if it is idempotent.
+// FailInvocation handles a callee's ERROR for an INVOCATION. Normally wamp.error.unavailable reroutes the call to another
+// callee. If mayHaveRun is true, the callee may have executed the call, and a reroute could end in an error that says that
+// the call has not run. So the call is reported as lost instead, and is sent again if it is idempotent.
 func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 	if hasEntries(m.Dict) && !cl.session.Has(calleePPT) && isPassthru(m.Dict) {
 		cl.session.Abort("ERROR with ppt_scheme: " + unannouncedPPT("callee"))

@@ -33,9 +33,10 @@ type queuedCall struct {
 	// recheckQueued.
 	role  string
 	rules *auth.Realm
-	// early is set while an earlier call of the same caller has not arrived, see cluster.Delivery.
+	// outOfOrder is true while the call is held back because an earlier call of the same caller has not arrived; see
+	// cluster.Delivery.
 	early bool
-	since time.Time // when it was queued; zero without traces
+	since time.Time // when the call was queued; zero if tracing is off
 }
 
 func (w *queuedCall) size() int {
@@ -102,7 +103,8 @@ func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
 		return cluster.ErrBusy
 	}
 	call := *d
-	// These calls are queued only briefly, so they may exceed the memory budget.
+	// A call that only waits for REGISTERED, or for an earlier call of its caller, is queued briefly. So its copy may exceed
+	// the memory budget.
 	call.Must = call.Must || !reg.confirmed || d.Early
 	reserved, err := cl.reserve(&call, size)
 	if err != nil {
@@ -135,8 +137,8 @@ func (cl *calleeSide) countQueued(reg *registration, calls, bytes int) {
 	}
 }
 
-// dispatch writes queued calls as far as the concurrency limit allows. Calls that cannot be written are left for the method
-// unlock to answer. Called with mu held.
+// dispatch sends queued calls to the callee as far as the concurrency limit allows. Calls that cannot be sent are answered
+// later, when calleeSide.unlock releases mu. Called with mu held.
 func (cl *calleeSide) dispatch(reg *registration) {
 	// If the session has ended, Leave returns its queued calls to the cluster.
 	for reg.confirmed && !reg.busy() && cl.session.Open() {
@@ -169,8 +171,8 @@ func (cl *calleeSide) dispatch(reg *registration) {
 	}
 }
 
-// invokeQueued writes the INVOCATION of a queued call. The queue keeps the caller's serialization, since a converted call
-// could be too large to return to its router. Called with mu held.
+// invokeQueued converts a queued call to the callee's serialization, and writes its INVOCATION. Calls are not converted
+// before they are queued, since they could become too large to send back to the caller's router. Called with mu held.
 func (cl *calleeSide) invokeQueued(reg *registration, d *cluster.Delivery) error {
 	payload, err := cl.convertSmall(d.Via, d.Payload)
 	if err != nil {
@@ -214,7 +216,8 @@ func (r *registration) next() *queuedCall {
 	return w
 }
 
-// Release implements cluster.Callee.
+// Release lets a queued call proceed that was held back until its caller's earlier calls had arrived. It implements
+// cluster.Callee.
 func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
 	cl.mu.Lock()
 	reg := cl.registrations[registration]
@@ -233,7 +236,7 @@ func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
 	}
 	after := cl.after.take()
 	cl.mu.Unlock()
-	// Without failed writes, dispatch has ended no invocation, so there is nothing to report.
+	// If every INVOCATION was written, no call has ended, and the cluster need not be notified.
 	if len(after.unwritten) > 0 {
 		// Use a new goroutine: the cluster calls Release with locks held, and needs them to take a call back.
 		go cl.finishDeferred(nil, after)
@@ -278,7 +281,7 @@ func (cl *calleeSide) findQueued(caller cluster.Caller) (*registration, int) {
 	return nil, 0
 }
 
-// waitQueue waits while a queue of the session is full.
+// waitQueue waits while the call queue of any of the session's registrations is full.
 func (cl *calleeSide) waitQueue(ctx context.Context) error {
 	cl.mu.Lock()
 	full := false
@@ -305,7 +308,8 @@ func (cl *calleeSide) waitQueue(ctx context.Context) error {
 	return nil
 }
 
-// Load implements cluster.Callee.
+// Load returns the number of open and queued calls of a registration, and its concurrency limit, or 0 for no limit. It
+// implements cluster.Callee.
 func (cl *calleeSide) Load(registration wamp.ID) (open, limit int) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

@@ -12,7 +12,8 @@ import (
 // Meanwhile the invocation counts as open, as if the message were in the connection's buffer. The functions in this file end
 // the invocation if the session then cannot send it.
 
-// convertSmall returns a payload in the callee's serialization, or unchanged if the session will convert it.
+// convertSmall converts a payload to the callee's serialization. A large payload is returned unchanged if the session will
+// convert it later, on its own goroutine.
 func (cl *calleeSide) convertSmall(via *backlog.Via, payload wamp.Payload) (wamp.Payload, error) {
 	if payload.Format == cl.session.Format() || cl.session.DefersConversion(via, wamp.Dict{}, payload) {
 		return payload, nil
@@ -39,8 +40,9 @@ func (cl *calleeSide) sendNextPiece(m *wamp.Message) error {
 	return cl.session.Defer(nil, contract.Deferred{Message: *m, Done: onRefusal(m.Request, cl.pieceRefused)})
 }
 
-// onRefusal returns a callback for contract.Deferred.Done. It calls refused if the client cannot accept the message, for
-// example because of its size. It ignores other errors, since the call then ends with the session.
+// onRefusal returns the completion callback for a message that the session sends asynchronously. The callback calls the
+// function refused if the client cannot accept the message, for example because of its size. It ignores other errors, since
+// the call then ends with the session.
 func onRefusal(id wamp.ID, refused func(wamp.ID, error)) func(error) *wamp.Message {
 	return func(err error) *wamp.Message {
 		if isRefusal(err) {
@@ -50,7 +52,7 @@ func onRefusal(id wamp.ID, refused func(wamp.ID, error)) func(error) *wamp.Messa
 	}
 }
 
-// invocationRefused ends an invocation that the callee has never seen, and answers its caller.
+// onInvocationRefused ends a call whose INVOCATION could not be sent to the callee, and answers its caller with an error.
 func (cl *calleeSide) invocationRefused(id wamp.ID, err error) {
 	cl.mu.Lock()
 	inv := cl.endInvocation(id)

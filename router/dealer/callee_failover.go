@@ -20,12 +20,14 @@ var (
 	_ contract.Pingable        = (*Client)(nil)
 )
 
-// Unfinished implements contract.WorkingCallee.
+// Unfinished returns the unanswered invocations of a registration. It omits those whose caller stopped waiting before the
+// given time. It implements contract.WorkingCallee.
 func (cl *calleeSide) Unfinished(registration wamp.ID, ended time.Time) (work contract.Work) {
 	return cl.unfinished(func(id wamp.ID, _ wamp.Match, _ string) bool { return id == registration }, ended)
 }
 
-// UnfinishedOf implements contract.ServiceCallee.
+// UnfinishedOf returns the unanswered invocations of all selected registrations. It omits those whose caller stopped waiting
+// before the given time. It implements contract.ServiceCallee.
 func (cl *calleeSide) UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) contract.Work {
 	return cl.unfinished(func(_ wamp.ID, match wamp.Match, uri string) bool { return selects(match, uri) }, ended)
 }
@@ -117,9 +119,9 @@ func (cl *calleeSide) admitFinishing(d *cluster.Delivery, inv *invocation) (term
 // termDetail is the key in INVOCATION.Details for the election term, which callees use for fencing.
 const termDetail = "_term"
 
-// admitNested reports whether d is a call of the session to itself that is allowed during a handover, because an unfinished
-// invocation may need the result. An invocation that was admitted in this way justifies no further call, or the handover
-// might never end. Called with mu held.
+// admitNested reports whether d is a call of the session to itself that is allowed during a handover, because one of the
+// session's unfinished invocations may need the result. A call that was admitted in this way does not count as such an
+// invocation, or the handover might never end. Called with mu held.
 func (cl *calleeSide) admitNested(d *cluster.Delivery) (term uint64, ok bool) {
 	c, local := d.Caller.(*call)
 	if !local || c.client.connection != cl.connection {

@@ -15,9 +15,9 @@ import (
 // dealer is used.
 func (d *Dealer) SetDrainTimeout(timeout time.Duration) { d.drainTimeout = timeout }
 
-// ForgetOldCalls marks invocations as forgotten, so that the router no longer waits for them. It does so if their calls
-// ended longer ago than each of drainTimeout, finishWithin and the declared timeout. It returns how many of the invocations
-// in OpenCalls are forgotten. It may be called from any goroutine.
+// ForgetOldCalls stops the router from waiting for old unanswered invocations before it closes the session. An invocation is
+// old if its call ended for the caller longer ago than each of drainTimeout, finishWithin and the declared timeout. The
+// result is the number of such invocations that OpenCalls still counts. It may be called from any goroutine.
 func (cl *calleeSide) ForgetOldCalls() (forgotten int) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

@@ -23,14 +23,15 @@ type gap struct {
 	// registration is the registration that was last paused after a long call. It is nil until the first pause.
 	registration *registration
 	began        backlog.Moment
-	// awaitedSince is when the handover began to wait for a gap between long calls.
+	// awaitedSince is when the handover began to wait for a moment in which the callee runs no long call.
 	awaitedSince backlog.Moment
-	// othersEndBy is set when a long call ends and all other long calls began shortly after that call began. It is the time
-	// by which the other calls are expected to end too, or 0; see longcalls.Gap.Trailed.
+	// othersEndBy is the time by which the callee's remaining long calls are expected to end, or 0. It is set when a long
+	// call ends and all the others began shortly after it began.
 	othersEndBy backlog.Moment
 }
 
-// AwaitGap implements contract.SlowCallee. It may be called from any goroutine.
+// AwaitGap sets whether a registration briefly accepts no calls after a long call has ended, so that a waiting handover can
+// find the callee idle. It implements contract.SlowCallee, and may be called from any goroutine.
 func (cl *calleeSide) AwaitGap(awaits bool) {
 	cl.mu.Lock()
 	stopped := cl.inGap()
@@ -44,8 +45,8 @@ func (cl *calleeSide) AwaitGap(awaits bool) {
 	cl.unlock(nil)
 }
 
-// beginGap blocks the registration of ended for gapLength, if ended was a long call and a handover is waiting for a gap
-// between such calls. Called with mu held.
+// beginHandoverPause is called when an invocation has ended. If that was a long call and a handover is waiting for the
+// callee to become idle, the registration accepts no calls for a moment. Called with mu held.
 func (cl *calleeSide) beginGap(ended *invocation) {
 	if cl.gap == nil || ended.age() < longcalls.QuickCall || cl.policyOf(ended) != callsettings.Wait {
 		return
@@ -61,13 +62,14 @@ func (cl *calleeSide) beginGap(ended *invocation) {
 	}
 }
 
-// othersBeganSoonAfter reports whether long calls are open, and all of them began on the same registration as ended, at about the same
-// time or shortly after it. A long call from before the handover makes the result false, since the handover waits for that
-// call without pausing new calls. Called with mu held.
+// othersBeganSoonAfter reports whether the callee's other long calls are likely to end soon after the given invocation,
+// which has just ended. There must be such calls, and all must have begun on the same registration, at about the same time
+// or shortly after it. A long call from before the handover makes the result false, since the handover waits for that call
+// without pausing new calls. Called with mu held.
 func (cl *calleeSide) othersBeganSoonAfter(ended *invocation) bool {
 	latest := longcalls.AffordablePause
 	if timeout := ended.registration.history.Summary().Timeout; timeout > 0 {
-		latest = min(latest, timeout*4/5) // a paused call needs part of its timeout to run
+		latest = min(latest, timeout*4/5) // a call that waits during the pause still needs part of its timeout to run
 	}
 	found := false
 	for _, inv := range cl.invocations.All() {
@@ -85,8 +87,8 @@ func (cl *calleeSide) othersBeganSoonAfter(ended *invocation) bool {
 	return found
 }
 
-// describeGap returns, for the election, which procedure is in a gap between long calls, and whether the other long calls
-// are expected to end soon. Called with mu held.
+// describeHandoverPause returns which procedure is briefly paused because a long call has just ended, and whether the other
+// long calls are expected to end soon. The election of the active callee uses this to time a handover. Called with mu held.
 func (cl *calleeSide) describeGap() (described longcalls.Gap) {
 	if reg := cl.inGap(); reg != nil {
 		described.Procedure = &longcalls.Procedure{Match: reg.match, URI: reg.uri}

@@ -46,8 +46,8 @@ func (r *registration) listsError(uri string) bool {
 	return r.pool.Errors != nil && slices.Contains(*r.pool.Errors, uri)
 }
 
-// ownError returns the URI of a callee's ERROR, or "" if the callee only passes on the error of a nested call. The overload
-// or outage of one service must not eject the services that call it.
+// ownError returns the URI of a callee's ERROR, or "" if the callee only passes on the error of a nested call. Outlier
+// detection must not eject a callee because a service that it calls is overloaded or down.
 func (i *invocation) ownError(m *wamp.Message) string {
 	if i.caller == nil || !i.registration.detectsOutliers {
 		return m.URI
@@ -104,8 +104,8 @@ func (r *registration) timeoutIsFailure(inv *invocation, timeout time.Duration) 
 		elapsed = min(elapsed, time.Duration(backlog.Now()-r.answeredAt))
 	}
 	if r.failing && r.capacity() > 0 {
-		// If the callee hangs, later calls wait in a queue and arrive with little of their timeout left. So add up their
-		// times at the callee.
+		// If the callee hangs, later calls wait in a queue and arrive with little of their timeout left. No single call then
+		// spends a full timeout at the callee, so add up the times that they spend there.
 		r.silence += elapsed / time.Duration(r.capacity())
 	}
 	if !reachedTimeout(timeout, max(elapsed, r.silence)) {

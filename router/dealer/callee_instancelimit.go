@@ -48,8 +48,9 @@ func loadOfService(cl *calleeSide, service string) *instanceLoad {
 	return &instanceLoad{service: service}
 }
 
-// setPool applies a declaration's overload settings to the registration. If its service changes, its open and queued calls
-// move to the instanceLoad of the new service.
+// setOverloadSettings applies the overload settings of a WampProcedure or WampService to the registration. If the
+// registration now belongs to another service, its open and queued calls count against that service's instanceConcurrency
+// instead.
 func (r *registration) setPool(cl *calleeSide, pool *callsettings.Pool) {
 	r.pool = pool
 	if r.instance.isOf(pool.Service) {
@@ -104,7 +105,8 @@ func (r *registration) capacity() int {
 	return r.pool.InstanceConcurrency
 }
 
-// SharedRoom implements contract.Callee.
+// SharedRoom returns how many more calls the registration's own concurrency limit allows, and how many instanceConcurrency
+// allows. ok is false if there is no such registration. It implements contract.Callee.
 func (cl *calleeSide) SharedRoom(registration wamp.ID) (own, shared int, ok bool) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()

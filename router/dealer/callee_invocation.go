@@ -16,12 +16,13 @@ type invocation struct {
 	// since a limit may be set later.
 	registration *registration
 	progress     bool // the caller accepts progressive results
-	// pinned is true if the call would not be resent to another callee after a loss; see GiveUpCalls.
+	// notResendable is true if the call would not be sent to another callee if this callee were lost; see GiveUpCalls.
 	pinned  bool
 	overdue bool // the call has timed out, but the callee has not answered yet
 	// nested is true for a call of the callee to itself that was admitted during a handover; see admitNested.
 	nested bool
-	// callback is true for another service's call that was admitted during a handover; see admitFinishing.
+	// admittedAsCallback is true for another service's call that this callee got although it is being replaced in a
+	// handover, because its open calls may depend on that call.
 	callback bool
 	hasTerm  bool // the INVOCATION carried an election term
 	killed   bool // the callee got INTERRUPT with mode kill
@@ -34,13 +35,14 @@ type invocation struct {
 	// addressed is true if the caller chose the callee. The statistics for spec.traffic leave such calls out.
 	addressed bool
 	size      uint8 // bit length of the payload's size; see sizeClass
-	// bytesAhead is the size of the progressive results that were sent since the caller fell behind; see calleeSide.pace.
+	// bytesSinceCallerLagged is the size of the progressive results that were sent since the caller fell behind in reading
+	// them; see calleeSide.throttleStream.
 	bytesAhead int32
-	// period is the number of the callee's ejections that had ended at delivery. Outlier detection uses it to ignore
-	// outdated outcomes.
+	// ejectionsAtDelivery is how often outlier detection had ejected and readmitted the callee when the call was delivered.
+	// It is used to ignore the outcome of a call from before the latest ejection.
 	period uint32
-	// policy says how a handover treats the call. For a pattern registration, it is the duringHandover setting of the called
-	// URI. Otherwise it is Wait, and policyOf looks the setting up.
+	// handoverPolicy is the duringHandover setting of the called URI, if the registration is a pattern. For an exact
+	// registration it is always Wait, and policyOf looks up the current setting instead.
 	policy callsettings.HandoverPolicy
 	// counted is true if the statistics already count the call as interrupted, so its late answer must not be counted.
 	counted bool
@@ -68,7 +70,8 @@ func (i *invocation) dropCopy() {
 	i.copy = nil
 }
 
-// noteInvocation stores the id of an invocation with its caller, for findInvocation. Called with mu held.
+// storeInvocationID stores the id of an invocation in the caller's state of the call, so that the invocation can be found
+// without a search. Called with mu held.
 func noteInvocation(caller cluster.Caller, id wamp.ID) {
 	c := trackerOf(caller)
 	if c != nil {
@@ -91,7 +94,7 @@ func (cl *calleeSide) findInvocation(caller cluster.Caller) (wamp.ID, *invocatio
 	return id, inv
 }
 
-// invocationID returns the id that the last invocation of a call got, possibly at another callee.
+// invocationID returns the request id of the latest INVOCATION that was sent for a call, possibly to another callee.
 func (cl *calleeSide) invocationID(caller cluster.Caller) wamp.ID {
 	c := trackerOf(caller)
 	if c != nil {

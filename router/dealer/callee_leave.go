@@ -58,8 +58,8 @@ func (cl *calleeSide) takeAllCalls() (lost []cluster.Caller, queued []*queuedCal
 	return lost, queued
 }
 
-// answerLost reports to each caller in lost that the callee's session has ended. suspect is the caller whose call may have
-// caused that, or nil.
+// answerLost sends each of the given callers an error that says that the callee's session has ended. suspect is the caller
+// whose call may have crashed or disconnected the callee, or nil.
 func (cl *calleeSide) answerLost(lost []cluster.Caller, suspect cluster.Caller, why suspicion) {
 	for _, caller := range lost {
 		answer := failure(wamp.ErrCanceled, cl.withEndCause("the callee's session ended before it answered"))

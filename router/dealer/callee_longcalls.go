@@ -16,8 +16,8 @@ import (
 
 var _ contract.SlowCallee = (*Client)(nil)
 
-// noteBegun adds a call that is being delivered to its registration's history. For a pattern registration, it also sets
-// inv.policy.
+// recordCallStart records the start of a call in its registration's statistics of call durations, which handovers use. For a
+// pattern registration, it also stores the duringHandover setting of the called URI in inv.
 func (cl *calleeSide) noteBegun(inv *invocation, d *cluster.Delivery) {
 	reg := inv.registration
 	if reg.match != wamp.Exact {
@@ -29,7 +29,7 @@ func (cl *calleeSide) noteBegun(inv *invocation, d *cluster.Delivery) {
 	reg.history.NoteBegun(inv.since, d.Timeout, cl.gap != nil)
 }
 
-// noteAnswered adds an answered call and its duration to the registration's history.
+// noteAnswered adds an answered call to the registration's statistics of call durations, which handovers use.
 func (i *invocation) noteAnswered(took time.Duration, failed bool) {
 	h := i.registration.history
 	if h == nil || i.policy != callsettings.Wait {
@@ -38,7 +38,8 @@ func (i *invocation) noteAnswered(took time.Duration, failed bool) {
 	h.NoteAnswered(i.since, took, i.streamed && !failed)
 }
 
-// noteInterrupted adds a call that has ended without an answer to the registration's history.
+// noteInterrupted adds a call that has ended without an answer to the registration's statistics of call durations, which
+// handovers use.
 func (i *invocation) noteInterrupted() {
 	h := i.registration.history
 	if h != nil && i.policy == callsettings.Wait {
@@ -65,7 +66,8 @@ func (i *invocation) longCall(id wamp.ID, age time.Duration) longcalls.Call {
 	}
 }
 
-// SlowProcedures implements contract.SlowCallee.
+// SlowProcedures returns the session's procedures that would delay a handover: their last two calls were slow, and one of
+// those lasted at least the given duration. It implements contract.SlowCallee.
 func (cl *calleeSide) SlowProcedures(took time.Duration) (slow []longcalls.Procedure) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -78,7 +80,8 @@ func (cl *calleeSide) SlowProcedures(took time.Duration) (slow []longcalls.Proce
 	return slow
 }
 
-// NoteDelay implements contract.SlowCallee.
+// NoteDelay records in the call log that a call has delayed a handover, with advice on the setting duringHandover. It
+// implements contract.SlowCallee.
 func (cl *calleeSide) NoteDelay(call longcalls.Call) {
 	advice := "set duringHandover: Overlap if its calls may finish beside the successor"
 	if call.Stream && !call.History.FinishesStreams {

@@ -2,8 +2,8 @@ package dealer
 
 import "github.com/wamp-operator/wamp-operator/router/cluster"
 
-// reserve reserves memory for the callee's copy of a call, or returns a cluster.NoRoom. It charges the caller's budget if
-// the caller is on this router, and otherwise the callee's.
+// reserve reserves memory for the callee's copy of a call, or returns an error of type cluster.NoRoom if the budget is full.
+// It charges the caller's budget if the caller is on this router, and otherwise the callee's.
 func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, error) {
 	s := reservation{cl.memory, bytes + copyOverhead}
 	must := d.Must
@@ -17,9 +17,10 @@ func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, erro
 	} else {
 		room := s.budget.Take(s.bytes)
 		if room != nil {
-			// Two kinds of copy may exceed the router's budget for calls. A tiny copy, such as the details of a progressive
-			// call, needs less memory than the call would need to wait. And a caller on another router has no allowance of
-			// spareBytes here, so it uses the callee's.
+			// Two kinds of copy may exceed the router's budget for calls. One is a tiny copy, such as the details of a
+			// progressive call, since keeping the call waiting would need more memory. The other is a call from another
+			// router that fits into the callee's small allowance beyond the budget, since its caller has no allowance on
+			// this router.
 			small := bytes <= copyOverhead || c == nil && s.budget.Used()+int64(s.bytes) <= spareBytes
 			if !small || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
 				return reservation{}, cluster.NoRoom{Waiter: room}

@@ -7,7 +7,7 @@ import (
 )
 
 // CallRef identifies a call at its callee's router. Caller and Request are set if the caller is on the same router.
-// Otherwise Replica names the caller's router, and Number is the call's number there.
+// Otherwise Replica names the caller's router, and Number is the id that this other router has assigned to the call.
 type CallRef struct {
 	Caller, Request wamp.ID
 	Replica         string

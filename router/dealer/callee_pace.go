@@ -22,12 +22,14 @@ const (
 	minReadRate = 32 << 20
 	// pacePoll is the interval at which the router checks whether a callee that is paused for a slow caller has other work.
 	pacePoll = 10 * time.Millisecond
-	// activeFor is how long a callee counts as having other work after it has sent a request during a stream.
+	// busyAfterRequest is how long a streaming callee is assumed to have other work after it has sent a request. During that
+	// time, a slow caller cannot stop the router from reading the callee's connection.
 	activeFor = 10 * time.Second
-	// stallAfter is the minimum wait for a slow caller before it counts as stalled. TCP buffers can hide seconds of steady
-	// reading.
+	// stallAfter is the minimum time for which the router waits for a caller to read its progressive results before it
+	// treats the caller as stalled. Because of TCP buffers, a caller can read for seconds without visible progress.
 	stallAfter = 3 * time.Second
-	// stalled is the value of invocation.bytesAhead after a wait for the caller to read its results has timed out.
+	// callerStalled is a sentinel for invocation.bytesSinceCallerLagged. It means that a wait for the caller to read its
+	// results has timed out.
 	stalled = 1 << 30
 )
 
@@ -37,12 +39,14 @@ type pacing struct {
 	// requests is the number of requests that the callee had sent at its last progressive result.
 	requests    uint32
 	activeUntil time.Time
-	// due is when the results so far would have been read at the minimum rate, minReadRate.
+	// nextReadAt is when the callee's progressive results so far would have been read at minReadRate. It is used to limit
+	// the callee to that rate.
 	due time.Time
 }
 
-// noteRequests marks the callee as having other work if it has sent requests since its last progressive result. first is
-// true for a stream's first result; requests before that result are ignored.
+// noteRequests records that the callee has work besides streaming, if it has sent requests since its last progressive
+// result. Such a callee is throttled less. first is true for a stream's first result; requests before that result are
+// ignored.
 func (cl *calleeSide) noteRequests(first bool) {
 	if cl.pacing == nil {
 		cl.pacing = &pacing{}

@@ -23,8 +23,8 @@ const minAbandonTimeout = 30 * time.Second
 // answered.
 func (r *registration) keepsPlaces() bool { return r.pool.Queue != nil && r.capacity() > 0 }
 
-// keepPlace interrupts an invocation whose call has ended, but leaves it open, so that it keeps its place in the callee's
-// concurrency limit. Called with cl.mu held.
+// interruptAndKeepOpen interrupts an invocation whose call has ended, but leaves it open, so that it still counts against
+// the callee's concurrency limit. Called with cl.mu held.
 func (i *invocation) keepPlace(cl *calleeSide, id wamp.ID, reason string) {
 	if !i.killed {
 		i.killed = true
@@ -53,10 +53,10 @@ func (cl *calleeSide) abandonTimeout(inv *invocation, timeout time.Duration) (ti
 	return max(minAbandonTimeout, timeout, cl.dealer.realm.FinishWithin(reg.match, reg.uri)), timeout > 0
 }
 
-// startAbandonTimer starts and returns the timer that ends an unanswered invocation whose call has ended. It returns nil if
-// abandonTimeout sets no limit. Until the limit, the timer also records failures for outlier detection, like watchOverdue.
-// One timer does both, because the last failure can be due just when the invocation ends, and must be recorded first. Called
-// with cl.mu held.
+// startAbandonTimer starts and returns the timer that ends an invocation if the callee never answers it after its call has
+// ended. It returns nil if there is no such deadline. Until the deadline, the timer also fires periodically to record
+// failures for outlier detection. One timer does both, because the last failure can be due just when the invocation ends,
+// and must be recorded first. Called with cl.mu held.
 func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason string) *time.Timer {
 	reg := inv.registration
 	if !reg.keepsPlaces() {
@@ -82,7 +82,7 @@ func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason stri
 		if open == nil {
 			return
 		}
-		left -= step // negative after a last step that was shorter than the timeout
+		left -= step // the remaining time may become negative at the timer's last firing
 		if watched && left >= 0 && reg.isFullOfOverdue() {
 			cl.recordFailure(reg, reg.health.Period())
 		}
@@ -100,8 +100,8 @@ func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason stri
 	return timer
 }
 
-// KeptPlaces returns an entry for each registration whose concurrency limit is partly used by calls that ended at least
-// view.KeptPlaceAge ago. It does not fill in the entries' services.
+// KeptPlaces lists the registrations whose concurrency limit is partly used by unanswered invocations whose callers stopped
+// waiting at least view.KeptPlaceAge ago. It leaves the service of each entry empty.
 func (d *Dealer) KeptPlaces() []view.KeptPlaces {
 	var all []view.KeptPlaces
 	for callee := range d.abandoned.all() {

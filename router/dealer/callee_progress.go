@@ -32,7 +32,7 @@ func (cl *calleeSide) progress(id wamp.ID) {
 	cl.pace(id, caller, ahead, cl.answer.Payload.Size()+1)
 }
 
-// Continue implements cluster.Callee.
+// Continue delivers a later message of a progressive call to the callee. It implements cluster.Callee.
 func (cl *calleeSide) Continue(d *cluster.Delivery) error {
 	_, err := cl.deliverPiece(d)
 	return err

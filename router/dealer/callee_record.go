@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 )
 
-// isSlow reports whether ran exceeds the latency target of the invocation's procedure, or view.SlowAfter if there is no
-// target.
+// isSlow reports whether the given run time exceeds the latency target of the invocation's procedure, or view.SlowAfter if
+// there is no target.
 func (i *invocation) isSlow(ran time.Duration) bool {
 	switch {
 	case i.registration == nil:

@@ -44,7 +44,8 @@ type registration struct {
 	overdue          int    // open invocations that have timed out
 	// reportsLoad is true if the cluster must be notified, through Realm.Ended, whenever a call of this registration ends.
 	reportsLoad bool
-	// roomAwaited is true if the cluster must be notified once when the registration may accept more calls; see Client.Room.
+	// notifyOnFreeCapacity is true if the cluster must be notified the next time that the registration may be able to accept
+	// more calls; see Client.Room.
 	roomAwaited bool
 	// awaitsOutput is true while a goroutine waits for room in the send buffer, to report that the callee accepts calls
 	// again.
@@ -97,7 +98,7 @@ func (cl *calleeSide) Register(m *wamp.Message) {
 	options.answer = answer
 	refuse = func(uri, text string) {
 		cl.noteRefusedRegistration(options.match, m.URI, text)
-		// A role that may not register the procedure learns nothing about its declaration.
+		// Do not reveal to a role without the permission whether the procedure is declared with a lease.
 		mayHaveLease := answer != nil && answer.Err != nil
 		if decision.Allows(auth.Register) {
 			mayHaveLease = cl.dealer.realm.HasLease(options.match, m.URI)
@@ -290,7 +291,8 @@ func (cl *calleeSide) answerUnregister(id, request wamp.ID, err error) {
 	_ = send(cl.session, nil, wamp.Message{Type: wamp.Unregistered, Request: request})
 	cl.mu.Unlock()
 	cl.returnCalls(queued)
-	// End the calls whose duringHandover is End. This also covers pools, which have no handover.
+	// Cancel the open calls of a procedure with duringHandover: End. This also applies to callees that share the calls,
+	// although they never have a handover.
 	if busy {
 		cl.EndStreams(cl.Unfinished(id, time.Time{}).Ending, contract.EndedByPolicy)
 	}

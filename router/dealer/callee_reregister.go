@@ -17,7 +17,7 @@ const (
 	// whose REGISTERED is in transit cannot be removed yet.
 	forceRemoveEvery = 100 * time.Millisecond
 	forcePoll        = 2 * time.Millisecond
-	// forceRetry is the time between two attempts to register.
+	// forceRegisterRetryInterval is the time between two attempts of a REGISTER with force_reregister.
 	forceRetry = 10 * time.Millisecond
 
 	// removeCallee is the procedure that removes one callee. A permission to call it includes the
@@ -56,13 +56,14 @@ func (cl *calleeSide) forceRegister(id, request wamp.ID, reg *cluster.Registrati
 			cl.finishRegister(nil, id, request, reg, options, err)
 			return
 		}
-		// The router that owns the procedure may see the removal slightly later than this router.
+		// The router that decides on the procedure's registrations may learn slightly later that the other callees are
+		// removed.
 		sleep(ctx, forceRetry)
 	}
 }
 
-// blockedByCallees reports whether a REGISTER was refused because of existing callees, and not
-// because of the declaration.
+// blockedByCallees reports whether a REGISTER was refused because of existing callees, and not because it conflicts with the
+// WampProcedure or WampService.
 func (cl *calleeSide) blockedByCallees(reg *cluster.Registration, err error) bool {
 	if refusedWith(err, wamp.ErrInvocationPolicyMismatch) {
 		declared, ok := cl.dealer.realm.Declared(reg.Match, reg.URI)

@@ -69,7 +69,7 @@ func (k *deliveryCopy) release() {
 	deliveryCopies.Put(k)
 }
 
-// detach records that a call has left this callee. Called with mu held.
+// detach records in the caller's state of a call that the call is no longer at this callee. Called with mu held.
 func (cl *calleeSide) detach(d *cluster.Delivery) {
 	c := trackerOf(d.Caller)
 	if c != nil {

@@ -21,7 +21,7 @@ type ServedCounts struct {
 
 	// figures holds the statistics of the whole procedure. It is nil in the counts of a spec.traffic entry.
 	figures *Figures
-	// recent counts the recent calls among those in Times. The callee's mu guards it.
+	// recent counts the calls that have ended recently, whereas Times covers all calls. The callee's mu guards it.
 	recent view.RecentCount
 }
 
@@ -35,7 +35,7 @@ func (r *registration) updateServedCounts(d *Dealer, id wamp.ID) {
 		r.served = nil
 	case r.served == nil:
 		r.served = &ServedCounts{figures: all.byID[id]}
-	default: // another declaration may apply now
+	default: // the procedure may now belong to another WampProcedure or WampService
 		r.served.figures = all.byID[id]
 	}
 }

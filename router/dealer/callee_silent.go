@@ -11,7 +11,8 @@ import (
 
 // The methods in this file detect and handle a callee that has stopped responding. They may be called from any goroutine.
 
-// SilenceLimits returns the strictest liveness limits that declared contains for the session's confirmed registrations.
+// SilenceLimits returns how long this callee may be unresponsive: the strictest limits among its confirmed registrations.
+// The argument maps registration ids to their declared limits.
 func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limits liveness.Limits) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -35,9 +36,9 @@ func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limit
 	return limits
 }
 
-// GiveUpCalls reports the open invocations of the registrations that canResend selects as lost, so that the callers' routers
-// send them to another callee. Late answers to them are dropped. Calls that cannot be resent stay open, since the callee may
-// still answer.
+// GiveUpCalls reports the open invocations of an unresponsive callee as lost, so that the callers' routers send them to
+// another callee. It considers only registrations for which canResend returns true. Late answers are dropped. Calls that
+// cannot be resent stay open, since the callee may still answer.
 func (cl *calleeSide) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 	var lost []cluster.Caller
 	cl.mu.Lock()
@@ -91,7 +92,8 @@ func (cl *calleeSide) WhenResponsive(f func()) {
 	f()
 }
 
-// Probe implements contract.Pingable.
+// Probe pings the callee, and runs the callback when the callee responds. It returns false if the callee cannot be pinged.
+// It implements contract.Pingable.
 func (cl *calleeSide) Probe(answered func()) bool {
 	conn := cl.session.Liveness()
 	if conn == nil || conn.Watch() == nil || !conn.CanPing() {
@@ -101,7 +103,7 @@ func (cl *calleeSide) Probe(answered func()) bool {
 	return true
 }
 
-// Drop implements contract.Pingable.
+// Drop closes the connection of an unresponsive callee. It implements contract.Pingable.
 func (cl *calleeSide) Drop(why string) {
 	conn := cl.session.Liveness()
 	if conn != nil {

@@ -12,7 +12,8 @@ import (
 
 var _ contract.StreamingCallee = (*Client)(nil)
 
-// EndStreams implements contract.StreamingCallee. It may be called from any goroutine.
+// EndStreams interrupts the given invocations, and sends their callers wamp.error.canceled with reason as its text. It
+// implements contract.StreamingCallee, and may be called from any goroutine.
 func (cl *calleeSide) EndStreams(invocations []wamp.ID, reason string) {
 	var callers []cluster.Caller
 	var ages []time.Duration
@@ -43,7 +44,8 @@ func (cl *calleeSide) EndStreams(invocations []wamp.ID, reason string) {
 
 const givenUpReason = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
 
-// GiveUpStream implements contract.SlowCallee. It may be called from any goroutine.
+// GiveUpStream records in the call log that a stream has delayed a handover, and ends the stream after the given delay. It
+// implements contract.SlowCallee, and may be called from any goroutine.
 func (cl *calleeSide) GiveUpStream(call longcalls.Call, after time.Duration) {
 	cl.NoteDelay(call)
 	end := func() { cl.EndStreams([]wamp.ID{call.ID}, givenUpReason) }

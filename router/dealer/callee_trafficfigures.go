@@ -15,9 +15,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A service may list thousands of procedures and dozens of spec.traffic entries. So a procedure gets a ServedCounts for an
-// entry only when a callee of that entry registers it, and each service has a quota of such ServedCounts. Beyond the quota,
-// calls are counted by entry for the service as a whole, in its "remainder".
+// A service may list thousands of procedures and dozens of spec.traffic entries, too many to keep counters for each pair. So
+// a pair gets counters only when a callee that matches the entry registers the procedure, and each service has a quota of
+// such counters. Beyond the quota, calls go into the service's overflow counters, one set per entry.
 const (
 	// baseCountsQuota is the fixed part of the number of counter sets, one per procedure and spec.traffic entry, that a
 	// service may allocate. It is enough for ten procedures with the maximum number of entries.
@@ -26,8 +26,8 @@ const (
 	countsPerProcedure = 4
 )
 
-// trafficFigures counts the calls of a declared procedure at this router's callees, by spec.traffic entry. An entry keeps
-// its counts as long as its field instances is unchanged, even if callees leave or its percentage changes.
+// trafficStats counts the calls of a declared procedure at this router's callees, by spec.traffic entry. An entry keeps its
+// counts as long as its `instances` value is unchanged, even if callees leave or its percentage changes.
 type trafficFigures struct {
 	group *trafficGroup
 	own   *countsByEntry
@@ -94,9 +94,9 @@ func (c *countsByEntry) each(entries []string, yield func(string, *ServedCounts)
 	}
 }
 
-// SetTraffic sets spec.traffic of the declared procedures, by registration id. Procedures with the same pointer share a
-// quota of counters, and the overflow counters of TrafficRemainder. If it reports a change, call ApplyDeclared for every
-// session of the realm.
+// SetTraffic sets spec.traffic of the declared procedures, by registration id. Procedures with the same *registry.Traffic
+// are treated as one service, and share a limit on the number of call counters; see TrafficRemainder. If it reports a
+// change, call ApplyDeclared for every session of the realm.
 func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed bool) {
 	var before map[wamp.ID]*trafficFigures
 	last := d.traffic.Load()
@@ -153,8 +153,9 @@ func (d *Dealer) trafficOf(id wamp.ID) *trafficFigures {
 	return nil
 }
 
-// TrafficCounts yields the call statistics of a declared procedure for each spec.traffic entry. The key is the entry's field
-// instances, or "" for the callees that match no entry. Failed includes calls that were lost with their callee.
+// TrafficCounts yields the call statistics of a declared procedure for each spec.traffic entry. The key is the entry's
+// `instances` value, or "" for the callees that match no entry. ServedCounts.Failed includes calls that were lost with their
+// callee.
 func (d *Dealer) TrafficCounts(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 	return func(yield func(string, *ServedCounts) bool) {
 		figures := d.trafficOf(id)

@@ -20,10 +20,13 @@ const minUnansweredAge = 3 * time.Second
 
 // unansweredCalls tracks the calls of a registration that callers have given up since the callee's last answer.
 type unansweredCalls struct {
-	period uint32 // how many of the callee's ejections had ended when the calls were delivered
+	// ejectionsAtDelivery is how often outlier detection had ejected and readmitted the callee when the calls were
+	// delivered.
+	period uint32
 	// pending is the number of unanswered calls that are not yet recorded as failures.
 	pending int
-	// total is the time during which at least one unanswered call was open, and until is when the last of these calls ended.
+	// total is the time during which at least one unanswered call was open, and lastEndedAt is when the last of these calls
+	// ended.
 	total time.Duration
 	until backlog.Moment
 }

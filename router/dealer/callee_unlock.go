@@ -29,8 +29,8 @@ func (cl *calleeSide) ensureAfterUnlock() *afterUnlock {
 	return cl.after
 }
 
-// noteLoadChange records that reg may be able to accept more calls. If the cluster needs to know, unlock notifies it. Called
-// with mu held.
+// noteLoadChange records that reg may be able to accept more calls. If the cluster has asked for such changes, it is
+// notified when calleeSide.unlock releases mu. Called with mu held.
 func (cl *calleeSide) noteLoadChange(reg *registration) {
 	if reg.reportsLoad || reg.roomAwaited || reg.instance != nil {
 		reg.roomAwaited = false

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// routerUsage counts the invocations of a registration by the router of their caller. It is used if queue.share is Time and
-// queue.fairness is set. The callee's mu guards it.
+// routerUsage counts the invocations of a registration by the router of their caller. It is used if callers get fair shares
+// of the callee's time (queue.fairness with `queue.share: Time`). The callee's mu guards it.
 type routerUsage struct {
 	byRouter map[string]*contract.Usage
 	// byInvocation maps the id of each open invocation to the entry of byRouter that counts it.
@@ -20,7 +20,8 @@ type routerUsage struct {
 	last time.Duration
 }
 
-// beginUsage counts a new invocation for its caller's router, if queue.share is Time and queue.fairness is set.
+// beginUsage counts a new invocation for its caller's router, if callers get fair shares of the callee's time
+// (queue.fairness with `queue.share: Time`).
 func (r *registration) beginUsage(id wamp.ID, caller cluster.Caller) {
 	if !r.pool.SharesTime() || r.pool.Queue.Fairness.By == "" {
 		return
@@ -52,7 +53,8 @@ func (u *routerUsage) end(id wamp.ID, inv *invocation) {
 	delete(u.byInvocation, id)
 }
 
-// Usage implements contract.Callee.
+// Usage returns the load that the calls from one router put on a registration. router is "" for this router. It implements
+// contract.Callee.
 func (cl *calleeSide) Usage(registration wamp.ID, router string) (usage contract.Usage) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -68,9 +70,10 @@ func (cl *calleeSide) Usage(registration wamp.ID, router string) (usage contract
 	return usage
 }
 
-// postponeLoadReport keeps unlock from reporting the end of inv to the cluster, if the registration tracks usage by router.
-// If it returns true, call Realm.Ended after sending the answer. In the opposite order, the caller's router would assign the
-// freed place in the concurrency limit while it still counts the place as used by that caller. Called with mu held.
+// postponeLoadReport withholds the report to the cluster that inv has ended, if the registration counts its calls by router
+// for fair queuing. If it returns true, send the answer first, and then call Realm.Ended. In the opposite order, the
+// caller's router would pick the next waiting call while it still counts inv against its caller's share. Called with mu
+// held.
 func (cl *calleeSide) postponeLoadReport(inv *invocation) bool {
 	reg := inv.registration
 	if reg == nil || reg.usage == nil || cl.after == nil {

@@ -50,9 +50,9 @@ func (c *call) Addressee() wamp.ID {
 // contract.Caller.
 func (c *call) AddresseeWithdrawn() { c.extras.addresseeWithdrawn.Store(true) }
 
-// answerFind answers a call of addressed.FindProcedure, which looks up callees before they are called. A failed lookup is
-// treated like a refused call: the error is marked as not executed, and a router without a majority sends the client to
-// another router.
+// answerCalleeLookup answers the meta call with which a client lists a procedure's callees in order to call a specific one.
+// A failed lookup is treated like a refused call: the error is marked as not executed, and a router without a majority sends
+// the client to another router.
 func (c *call) answerFind(result wamp.Payload, err error) {
 	refusal, refused := errors.AsType[*cluster.Error](err)
 	if !refused {

@@ -30,7 +30,8 @@ type call struct {
 
 func hasEnded(c *call) bool { return c.ended.Load() }
 
-// Room implements cluster.Caller.
+// Room returns nil unless the caller is far behind in reading its messages. Otherwise the result can be used to wait until
+// the caller has caught up. It implements cluster.Caller.
 func (c *call) Room() cluster.Waiter {
 	if c.client.session.FarBehind() {
 		return c.client.parent
@@ -49,7 +50,7 @@ func (c *call) end() bool {
 	return true
 }
 
-// Answer implements cluster.Caller.
+// Answer handles a progressive result or the final answer of the call. It implements cluster.Caller.
 func (c *call) Answer(a *cluster.Answer) {
 	if a.Lost && c.resend(c.client.dealer, a) || a.Declined && c.retryInOutage() {
 		if c.extras != nil {
@@ -95,7 +96,7 @@ func (c *call) finishAs(uri string, a *cluster.Answer) {
 	c.countFinal(a.Via, outcomeOf(a, c.killed.Load()), uri, a.Served, err)
 }
 
-// countFinal counts the final answer. err is the result of sending it.
+// countFinal adds the call's final RESULT or ERROR to the statistics. err is the error from sending it to the caller.
 func (c *call) countFinal(via *backlog.Via, outcome Outcome, uri string, served time.Duration, err error) {
 	if err == nil && outcome == OK {
 		c.countAnswer(&c.client.results)
@@ -123,7 +124,7 @@ func (c *call) send(via *backlog.Via, m wamp.Message, payload wamp.Payload) (err
 			return errPassthru
 		}
 		m.Dict = wamp.Dict{}
-		payload = wamp.Payload{} // the client can only use the error URI
+		payload = wamp.Payload{} // drop the arguments that the client cannot receive, and still send the error URI
 	}
 	m.Payload, err = s.Convert(payload)
 	if err != nil {

@@ -37,8 +37,9 @@ func (cl *callerSide) Cancel(m *wamp.Message) {
 	c.interrupt(cl.dealer.realm, &i)
 }
 
-// Sent implements cluster.Caller. If the call was already canceled with mode kill, Sent ends it: the call is being sent
-// again, so the callee that got the cancellation did not accept the call and will not answer.
+// Sent records the id that the cluster assigned when it queued the call or sent it to another router. It implements
+// cluster.Caller. If the call was already canceled with mode kill, Sent ends it: the call is being sent again, so the callee
+// that got the cancellation did not accept the call and will not answer.
 func (c *call) Sent(number uint64) {
 	if c.extras != nil {
 		c.extras.sent.Store(int64(backlog.Now()))

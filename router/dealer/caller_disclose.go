@@ -68,9 +68,9 @@ func (cl *callerSide) callDetails(options wamp.Dict, disclose, passthru bool) wa
 	return d
 }
 
-// describe implements cluster.Call.Describe. Depending on flags, it copies an idempotent call, extends the timeout for a
-// callee that enforces it, and adds the caller's identity. It returns INVOCATION.Details, and a Waiter if there is no memory
-// for the copy.
+// prepareForRegistration adapts a call to the flags of the registration that will get it; the cluster calls it as
+// cluster.Call.Describe. As needed, it copies an idempotent call, extends the timeout for a callee that enforces it, and
+// adds the caller's identity. It returns INVOCATION.Details, and a Waiter if there is no memory for the copy.
 func describe(c *cluster.Call, flags cluster.RegistrationFlags) (wamp.Dict, cluster.Waiter) {
 	if flags&cluster.Idempotent != 0 {
 		room := copyForResend(c)

@@ -83,8 +83,8 @@ func (c *call) isAtLastCallee() bool {
 }
 
 // StreamGrants returns the session's open progressive calls that an authorizer has allowed. Only the goroutine that reads
-// the connection may call it. Once recheck has been called, from any goroutine, each call that is no longer allowed ends at
-// its next CALL message or progressive result.
+// the connection may call it. The returned function may be called from any goroutine. After that, each call that is no
+// longer allowed ends at its next CALL message or progressive result.
 func (cl *callerSide) StreamGrants() (grants []access.Grant, recheck func()) {
 	var streams []*callExtras
 	if g := cl.grants.Load(); g != nil {

@@ -69,8 +69,9 @@ func commonPrefix(pattern string) string {
 	return pattern[:wildcard]
 }
 
-// withdrawCalls passes the cluster's number of each open call to withdraw, and ends the call if the result is true. It
-// returns the ended calls in request order. Each of them must still be answered, followed by callEnded.
+// withdrawCalls ends the session's open calls that the function withdraw removes from the cluster's queues. That function
+// gets the id that the cluster assigned to the call. The ended calls are returned in request order. Each of them must still
+// be answered, and callEnded must then be called.
 func (cl *callerSide) withdrawCalls(withdraw func(call uint64) bool) (withdrawn []*call) {
 	var open []*call
 	cl.mu.Lock()

@@ -37,13 +37,13 @@ func (e *CallError) Error() string { return e.Err.Error() }
 // Unwrap returns the error without its arguments.
 func (e *CallError) Unwrap() error { return &e.Err }
 
-// Room implements cluster.Caller.
+// Room returns nil, since the router never falls behind in reading its own results. It implements cluster.Caller.
 func (c *internalCall) Room() cluster.Waiter { return nil }
 
-// Memory implements cluster.Caller.
+// Memory returns the budget to which copies of the call are charged. It implements cluster.Caller.
 func (c *internalCall) Memory() *budget.Budget { return c.dealer.limits.Calls }
 
-// Role and Refusal implement cluster.Caller: the router may call everything.
+// Role and Refusal return nil, since the router may call every procedure. They implement cluster.Caller.
 func (c *internalCall) Role() []byte                  { return nil }
 func (c *internalCall) Refusal(string) *cluster.Error { return nil }
 

@@ -13,7 +13,8 @@ import (
 // shortage is the state of a session whose calls have hit a memory limit. Only the goroutine that reads the connection uses
 // it.
 type shortage struct {
-	// refusedAt is when waitMemory last refused a call. Calls within callEndWait of that time are refused without waiting.
+	// refusedAt is when a call was last refused for lack of memory. For a short time after that (callEndWait), calls are
+	// refused without waiting for memory.
 	refusedAt backlog.Moment
 	// baseline is the lowest memory use of the session's calls since the router's budget for calls ran out. exhaustedAt is
 	// when a call last found that budget exhausted. See mayUseSpare.
@@ -21,7 +22,7 @@ type shortage struct {
 	exhaustedAt backlog.Moment
 }
 
-// ensureShortage returns cl.shortage, and creates it at the first use.
+// ensureMemoryShortage returns the session's record of hitting memory limits, and creates it at the first use.
 func (cl *callerSide) ensureShortage() *shortage {
 	if cl.shortage == nil {
 		cl.shortage = &shortage{}
@@ -29,7 +30,7 @@ func (cl *callerSide) ensureShortage() *shortage {
 	return cl.shortage
 }
 
-// Memory implements cluster.Caller.
+// Memory returns the budget to which copies of the call are charged. It implements cluster.Caller.
 func (c *call) Memory() *budget.Budget { return c.client.memory }
 
 // Ready reports whether the session has enough memory for its next CALL to be passed to Call. After a false result, the
@@ -44,7 +45,8 @@ func (cl *callerSide) Ready() bool {
 	}
 	if !cl.awaitsMemory.Swap(true) {
 		go func() {
-			// Poll, because a new invocation also makes the session ready.
+			// Wait only briefly. A session that gets an invocation must also proceed, and that does not end this wait for
+			// memory.
 			ctx, cancel := context.WithTimeout(cl.session.Context(), memoryPoll)
 			defer cancel()
 			room := cl.memory.Take(0)

@@ -22,8 +22,8 @@ type OpenCall struct {
 	// Declared is the URI or pattern under which the procedure is declared, or "" if it is not declared.
 	Declared string
 	Age      time.Duration
-	// Number is the latest number that the cluster has assigned to the call. It is 0 if the call was neither queued nor sent
-	// to another router.
+	// Number is the id that the cluster assigned when it last queued the call or sent it to another router. It is 0 if
+	// neither has happened.
 	Number uint64
 }
 
@@ -44,8 +44,8 @@ func (cl *callerSide) EachOpenCall(f func(OpenCall)) {
 	}
 }
 
-// ReadsStream reports whether the session has an open call that is at least age old and has received a progressive result.
-// It ignores streams that the router may cancel because their duringHandover is End; see EndOwnStreams.
+// ReadsStream reports whether the session has an open call of at least the given age that has received a progressive result.
+// It ignores streams with `duringHandover: End`, which the router may cancel; see EndOwnStreams.
 func (cl *callerSide) ReadsStream(age time.Duration) bool {
 	latest := backlog.Now() - backlog.Moment(age)
 	cl.mu.Lock()

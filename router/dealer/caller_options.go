@@ -43,8 +43,8 @@ func (cl *callerSide) parseCallOptions(m *wamp.Message, may auth.Action) bool {
 			if !value.IsNull() {
 				cl.logIgnoredOption(key, m.URI)
 			}
-		// Options that begin with _ are forwarded to the callee. A new case for such an option must set custom, or the
-		// option is no longer forwarded.
+		// Options that begin with _ are forwarded to the callee. If such an option gets its own case, that case must set the
+		// variable custom, or the option is no longer forwarded.
 		default:
 			custom = custom || isCustom(key)
 		}

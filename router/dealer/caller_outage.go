@@ -14,9 +14,11 @@ import (
 // retry get their error at once.
 
 const (
-	// outageDetail marks the answer for a call that an HTTP service has declined after an attempt that may have run.
+	// outageDetail is a key in the details of an error answer. It means that an HTTP service, acting as the callee, has
+	// declined the call after an earlier attempt that may have run.
 	outageDetail = "_outage"
-	// outageRetryTime is how long clients retry a call without a timeout.
+	// outageRetryTime is how long a call without a timeout is retried while its HTTP service is down. Clients retry for the
+	// same time.
 	outageRetryTime = 10 * time.Second
 	// outagePause is the longest pause between two attempts to send a call to an unavailable HTTP service.
 	outagePause = 500 * time.Millisecond
@@ -62,7 +64,7 @@ func (c *call) callerRetries(s *callCopy) bool {
 	return hasHash && c.client.session.RepeatsCalls()
 }
 
-// retryTimeLeft returns how much longer a call is retried in an outage.
+// retryTimeLeft returns how much longer the call is retried while the HTTP service that serves it is down.
 func (c *call) retryTimeLeft(s *callCopy) time.Duration {
 	left := outageRetryTime - time.Since(s.outageSince)
 	switch {

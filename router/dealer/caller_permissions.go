@@ -14,10 +14,11 @@ import (
 // is still answered. A queued call ends when it would leave the queue, and a progressive call ends at its next CALL message
 // or progressive result.
 
-// Role implements cluster.Caller.
+// Role returns the name of the caller's role. It implements cluster.Caller.
 func (c *call) Role() []byte { return *c.client.role }
 
-// Refusal implements cluster.Caller.
+// Refusal returns an error if the caller has lost the permission for the call since it began, and otherwise nil. It
+// implements cluster.Caller.
 func (c *call) Refusal(procedure string) *cluster.Error {
 	s := c.client.session
 	if !access.CallContinues(s.RoleIn(c.rules), s.Role(), procedure) || c.revoked() {

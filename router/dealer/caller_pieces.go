@@ -61,7 +61,7 @@ func (c *call) sendBacklog(ctx context.Context) {
 	}
 }
 
-// nextPiece removes and returns the first message of the backlog. If the backlog is empty, it deletes the backlog and
+// nextChunk removes and returns the oldest queued message of a progressive call. If there is none, it deletes the queue and
 // returns false.
 func (m *callExtras) nextPiece() (p piece, ok bool) {
 	m.mu.Lock()

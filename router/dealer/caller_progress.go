@@ -75,8 +75,8 @@ func progressDetails(s *session.Session, details wamp.Dict) wamp.Dict {
 	return w.Dict()
 }
 
-// locationPoll is the interval at which a later message of a progressive call is retried while the call's location is
-// unknown.
+// unknownCalleePollInterval is the interval at which a later message of a progressive call is retried while it is not known
+// which callee has got the first message.
 const locationPoll = 5 * time.Millisecond
 
 // continueCall handles a later CALL of a progressive call (WAMP advanced profile, "Progressive Call Invocations"). The
@@ -144,7 +144,7 @@ func (c *call) forward(piece *cluster.Call) cluster.Waiter {
 // locationWait is a cluster.Waiter that sleeps briefly, for a call whose callee is not known yet.
 type locationWait struct{}
 
-// WaitRoom implements cluster.Waiter.
+// WaitRoom sleeps for one poll interval, or until ctx ends. It implements cluster.Waiter.
 func (locationWait) WaitRoom(ctx context.Context) error {
 	sleep(ctx, locationPoll)
 	return ctx.Err()

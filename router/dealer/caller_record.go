@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// noteCalled copies the URI of the current CALL to cl.called, since uri points into the read buffer. Most clients call the
-// same procedure repeatedly, which needs no new copy.
+// storeCalledURI copies the URI of the current CALL to cl.lastCalledURI, since uri points into the read buffer. Most clients
+// call the same procedure repeatedly, which needs no new copy.
 func (cl *callerSide) noteCalled(uri string) {
 	if cl.called != uri {
 		cl.called = strings.Clone(uri[:min(len(uri), calllog.MaxText)])
@@ -107,8 +107,8 @@ func (c *call) waitedForUnknownURI() bool {
 	return c.figures != nil && !c.expectsCallee() && c.client.dealer.realm.Serving(c.uri) == 0
 }
 
-// expectsCallee reports whether the called URI should have a callee: it is declared exactly, or it matches a declared
-// pattern and calllog.Past.Promises confirms it.
+// expectsCallee reports whether the called URI should have a callee, so that a missing callee is not the caller's mistake.
+// That is true for a URI that is declared exactly. For a URI that only matches a declared pattern, the call log decides.
 func (c *call) expectsCallee() bool {
 	d := c.client.dealer
 	switch {
@@ -165,8 +165,8 @@ func (cl *callerSide) recordRefusal(errorURI, text string) {
 	cl.addEnded(&calllog.Call{Cause: calllog.Refused, URI: cl.called, Error: errorURI, Detail: text}, nil)
 }
 
-// addEnded fills in the realm, caller and declaration of ended, and adds it to the call log. It also counts the cause in
-// figures, which may be nil.
+// addToCallLog fills in the realm, caller and declaration of an ended call, and adds it to the call log. It also counts the
+// call's cause in the procedure's statistics, which may be nil.
 func (cl *callerSide) addEnded(ended *calllog.Call, figures *Figures) {
 	ended.Realm = cl.dealer.name
 	ended.Caller = cl.name()

@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// maxLosses is how often an idempotent call without a declared maxAttempts may be lost with its callee before its caller
-// gets an error. Such a call is given up earlier if it seems to crash or disconnect its callees; see suspect.go.
+// defaultMaxAttempts is how many callees may be lost while they run an idempotent call before its caller gets an error,
+// unless maxAttempts is declared. The call fails earlier if it seems to crash or disconnect its callees; see suspect.go.
 const maxLosses = 16
 
 // callCopy is a copy of a call to an idempotent procedure. It is sent to another callee when the
@@ -60,7 +60,7 @@ func copyForResend(c *cluster.Call) cluster.Waiter {
 	s.bytes = s.bytes[:0]
 	s.memory = reserved
 	s.settings = c.Settings
-	if s.settings == nil { // a Cluster from outside this module can set only MaxAttempts
+	if s.settings == nil { // a Cluster implementation in another Go module cannot set the internal settings, only MaxAttempts
 		s.settings = &callsettings.Settings{MaxAttempts: int(c.MaxAttempts)}
 	}
 	c.CopyForRetry(&s.call)
@@ -130,10 +130,10 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 	return true
 }
 
-// maxAttempts returns how often the call may be lost with a callee until it fails.
+// maxAttempts returns how many callees may be lost while they run the call before the call fails.
 func (s *callCopy) maxAttempts() int { return cmp.Or(s.settings.MaxAttempts, maxLosses) }
 
-// sendCopy puts s back into the tracker, and resends its call after delay.
+// sendCopy resends the call in s after delay, and keeps s for a further attempt.
 func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 	call := s.call
 	call.Lost = s.losses
@@ -145,8 +145,8 @@ func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 	time.AfterFunc(delay, func() { d.realm.Retry(&call) }) // the goroutine that delivers the answer must not block
 }
 
-// countSuspicion records that the call may have ended its callee's session, unless why is empty. It returns the delay before
-// the call is resent, or false if the call is given up.
+// countSuspectedCrash records that the call may have ended its callee's session, unless the given cause is empty. It returns
+// the delay before the call is resent, or false if the call must not be resent.
 func (s *callCopy) countSuspicion(why suspicion) (delay time.Duration, again bool) {
 	if why == "" {
 		return 0, true

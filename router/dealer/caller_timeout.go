@@ -156,7 +156,8 @@ func (m *callExtras) setWake(wake context.CancelFunc) {
 	}
 }
 
-// stop stops the timer and the backlog's goroutine, and calls wake. It is called when the call ends, with mu held.
+// stop stops the timeout timer and the goroutine that sends queued progressive messages, and runs the onEnd callback. It is
+// called when the call ends, with mu held.
 func (m *callExtras) stop() {
 	m.stopped = true
 	if m.timer != nil {

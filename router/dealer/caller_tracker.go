@@ -18,16 +18,17 @@ type callTracker struct {
 	// that callee, or 0 while the call is queued.
 	callee     atomic.Pointer[calleeSide]
 	invocation atomic.Uint64
-	// sentNumber is the number that the cluster assigned when it last queued the call or sent it to another router, or 0.
+	// clusterCallID is the id that the cluster assigned when it last queued the call or sent it to another router, or 0.
 	sentNumber atomic.Uint64
 	// copy is set while the call may be sent again after its callee is lost.
 	copy atomic.Pointer[callCopy]
 }
 
-// Open implements cluster.Caller.
+// Open reports whether the call has not ended yet. It implements cluster.Caller.
 func (c *callTracker) Open() bool { return !c.ended.Load() }
 
-// Sent implements cluster.Caller.
+// Sent records the id that the cluster assigned when it queued the call or sent it to another router. It implements
+// cluster.Caller.
 func (c *callTracker) Sent(number uint64) {
 	for {
 		now := c.sentNumber.Load()
@@ -46,8 +47,8 @@ func (c *callTracker) leftCallee(cl *calleeSide) {
 	c.callee.CompareAndSwap(cl, nil)
 }
 
-// interrupt cancels the call at its callee, on any router. It returns false if the call is neither at a local callee nor
-// known to the cluster by a number.
+// interrupt cancels the call at its callee, on any router. It returns false if the call is not at a local callee, and the
+// cluster has neither queued it nor sent it to another router.
 func (c *callTracker) interrupt(realm Realm, i *cluster.Interruption) bool {
 	cl := c.callee.Load()
 	if cl != nil && cl.Interrupt(i) {

@@ -45,13 +45,15 @@ func (cl *callerSide) CallsWaitUntil(t time.Time) bool {
 	})
 }
 
-// Serving implements contract.Caller.
+// Serving reports whether the caller's session is handling an invocation, so that this may be a nested call. It implements
+// contract.Caller.
 func (c *call) Serving() bool {
 	_, invocations := c.client.parent.OpenCalls()
 	return invocations > 0
 }
 
-// Flow returns the group of callers with which this call shares its turns in a fair queue. It implements contract.Caller.
+// Flow returns the key by which a fair queue groups this call with others. The queue shares the callees' capacity among the
+// groups. It implements contract.Caller.
 func (c *call) Flow(by, attribute string) contract.Flow {
 	s := c.client.session
 	switch {
@@ -62,14 +64,15 @@ func (c *call) Flow(by, attribute string) contract.Flow {
 		value, _ := wamp.Dict(all).Str(attribute)
 		return contract.Flow{Value: value}
 	case s.Info().Protocol == transport.HTTP:
-		// The fair queue treats all HTTP callers as one caller. Each request has its own session, and would otherwise get
-		// its own turn.
+		// The fair queue treats all HTTP callers as one caller. Each request has its own session, and would otherwise get a
+		// full share of its own.
 		return contract.Flow{}
 	}
 	return contract.Flow{Session: s.ID}
 }
 
-// RefuseOverloaded implements contract.Caller.
+// RefuseOverloaded sends the error for a call that has waited as long as spec.queue allows. It always returns true, so that
+// the cluster sends no answer itself. It implements contract.Caller.
 func (c *call) RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool {
 	if !c.endSilently() {
 		return true

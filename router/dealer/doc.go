@@ -33,16 +33,16 @@
 //   - A call that is canceled, times out or loses its caller is interrupted (callee_interrupt.go). The cluster sends the
 //     cancellation along the path that the call took.
 //   - caller_pieces.go and callee_pace.go handle progressive calls and results. Each CALL message of a progressive call is a
-//     *piece*.
+//     *chunk*.
 //   - A call that its callee answers with wamp.error.unavailable goes to another callee (callee_reroute.go).
 //   - The caller's dealer keeps a copy of an idempotent call, and sends it again if the call is lost (caller_resend.go). It
 //     gives up early on a call that seems to crash or disconnect its callees (suspect.go).
 //   - The queue in callee_concurrency.go holds accepted calls that arrived before REGISTERED, or that overtook an earlier
 //     call of the same caller (package ordering).
 //
-// Copies of calls are charged to the memory budget of their session (memory.go). The cluster returns a Waiter only when
-// there is no memory to copy a call. The dealer then waits without reading the caller's connection, and passes the call to
-// the cluster again.
+// Copies of calls are charged to the memory budget of their session (memory.go). The cluster makes the dealer wait, by
+// returning a cluster.Waiter, only when there is no memory to copy a call. The dealer does not read the caller's connection
+// meanwhile, and then passes the call to the cluster again.
 //
 // A registration is provisional from REGISTER on, since calls can arrive before its confirmation. The permission to register
 // is checked again right after REGISTERED, as it may have changed.

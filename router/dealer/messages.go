@@ -24,8 +24,9 @@ func send(s *session.Session, via *backlog.Via, m wamp.Message) error {
 	return err
 }
 
-// formatToExtend returns the serialization in which to rebuild details with more entries for s. That is the session's
-// serialization, except that large details keep theirs, and are converted when they are sent.
+// formatToExtend returns the serialization to use for a copy of details to which entries are added before it is sent to s.
+// That is the session's serialization, unless details is large. Large details keep their serialization, and are converted
+// when they are sent.
 func formatToExtend(s *session.Session, details wamp.Dict) wamp.Format {
 	if len(details.Raw) > backlog.LinkWork {
 		return details.Format

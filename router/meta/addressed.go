@@ -42,7 +42,8 @@ func (m *Meta) findCallees(a *arguments) (result, error) {
 	return single(list), nil
 }
 
-// parseFind returns the arguments of addressed.FindProcedure. instance is empty if it is not given.
+// parseFindCallees parses the arguments of the meta procedure that lists a procedure's callees. instance is empty if it is
+// not given.
 func parseFind(a *arguments) (uri, instance string, err error) {
 	// Reject unknown keywords: if a mistyped "instance" were ignored, the answer would list all callees.
 	for name := range a.dict.All() {

@@ -58,7 +58,7 @@ func (a *arguments) missing(position int, name, what string) error {
 }
 
 // id parses an argument as a WAMP id. It returns 0 if an optional argument is omitted. It also accepts the keywords that
-// Crossbar.io uses: name with the suffix "_id", and the aliases in crossbar.
+// Crossbar.io uses: the argument's name with the suffix "_id", and the aliases in the last parameter.
 func (a *arguments) id(position int, name string, required bool, crossbar ...string) (wamp.ID, error) {
 	v, ok := a.get(position, name)
 	for _, other := range append(crossbar, name+"_id") {

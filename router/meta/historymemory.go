@@ -31,7 +31,8 @@ const (
 // the GC.
 var encodingHistories semaphore.Semaphore
 
-// withEventSizes returns r with its fields eventBytes and needsConversion computed from events.
+// withEventSizes returns r with the estimated size of events filled in, and whether any of them must be converted to the
+// caller's serialization.
 func (a *arguments) withEventSizes(events []*cluster.Event, r result) result {
 	for _, e := range events {
 		size := e.Payload.Size()

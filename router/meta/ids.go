@@ -28,8 +28,8 @@ func (m *Meta) procedureID(realm string, match cluster.Match, uri string) wamp.I
 	return cluster.RegistrationID(realm, match, uri)
 }
 
-// registrationID returns the id by which the local session receiver knows the registration p: the id in its REGISTERED if it
-// is a callee, and otherwise the public id.
+// registrationID returns the id by which a local session knows the registration p: the id in its REGISTERED if it is a
+// callee, and otherwise the cluster-wide id.
 func (m *Meta) registrationID(receiver wamp.ID, p *cluster.ProcedureInfo) wamp.ID {
 	if _, callee, _, ok := m.connected.Session(receiver); ok {
 		if id := callee.GivenID(p.Registration); id != 0 {
@@ -42,8 +42,8 @@ func (m *Meta) registrationID(receiver wamp.ID, p *cluster.ProcedureInfo) wamp.I
 	return p.PublicID
 }
 
-// subscriptionID returns the id by which the local session receiver knows the subscription s: the id in its SUBSCRIBED if it
-// is a subscriber, and otherwise the public id.
+// subscriptionID returns the id by which a local session knows the subscription s: the id in its SUBSCRIBED if it is a
+// subscriber, and otherwise the cluster-wide id.
 func (m *Meta) subscriptionID(receiver wamp.ID, s *cluster.SubscriptionInfo) wamp.ID {
 	if _, _, subscriber, ok := m.connected.Session(receiver); ok {
 		if id := subscriber.GivenID(s.Match, s.Topic); id != 0 {

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// maxWaiting and maxAge limit the number of waiting events and the ages that a job may report in a lease call.
+	// A job reports its progress in a topic with each lease call. maxWaiting limits the reported number of unprocessed
+	// events, and maxAge limits the reported durations.
 	maxWaiting = 1 << 30
 	maxAge     = 24 * time.Hour
 )
@@ -80,8 +81,8 @@ func (m *Meta) reading(caller *session.Session, entry wamp.Value) (contract.Read
 	return reading, true
 }
 
-// timeAgo converts the field name, an age in milliseconds, to a point in time. It returns the zero time if the field is
-// missing or exceeds maxAge.
+// timeAgo reads an age in milliseconds from the named field, and returns the time that long ago. It returns the zero time if
+// the field is missing or exceeds maxAge.
 func timeAgo(fields wamp.Dict, name string) time.Time {
 	age, given := fields.Uint(name)
 	if !given || age > uint64(maxAge.Milliseconds()) {

@@ -91,7 +91,7 @@ func (m *Meta) isInstance(a *arguments, service string) bool {
 func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Payload, error)) {
 	_, isURI, _ := a.str(0, "registration", false) // leaseTarget reports the error
 	if !isURI {
-		// Looking up an id or a service blocks while the cluster's control state machine runs a step.
+		// Looking up an id or a service may block while the cluster's routing state is being updated.
 		a.caller.Via().BeforeWait()
 	}
 	target, err := m.leaseTarget(a)

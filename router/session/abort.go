@@ -85,7 +85,7 @@ func firstHalf(text string) string {
 	return text[:n]
 }
 
-// closingMessage returns the ABORT or GOODBYE to send when the transport closes the connection with the error why. It
+// closingMessage returns the ABORT or GOODBYE to send when the transport closes the connection with the given error. It
 // returns nil if no message is needed, for example because the session has already ended. It never blocks, since it may run
 // on the goroutine whose message exceeded a limit.
 func (s *Session) closingMessage(why error) *wamp.Message {

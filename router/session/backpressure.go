@@ -45,9 +45,9 @@ func (s *Session) release(r *request) {
 	r.bytes = 0
 }
 
-// breakDeadlock refuses the newest waiting CALL if the full inbox is stuck, and may depend on a message that is still unread
-// in the connection. It reports whether it refused a call. Other requests need not be refused, since their waits are
-// bounded.
+// breakDeadlock refuses the newest waiting CALL if the session's queue of requests is full and makes no progress, since it
+// may depend on a message that is still unread in the connection. It reports whether it refused a call. Other requests need
+// not be refused, since their waits are bounded.
 func (s *Session) breakDeadlock() bool {
 	in, timeout := s.inbox, stuckAfter
 	if in.notReady {

@@ -36,7 +36,7 @@ type authorizerReply struct {
 
 // authorizerQuestions holds the questions that an authorizer must answer before a message can be handled. Each may be nil.
 type authorizerQuestions struct {
-	// own asks for the permission for the message's own URI.
+	// forMessageURI asks the authorizer whether the client may use the URI that the message names.
 	own *access.Question
 	// second asks the authorizer for the additional permission needed to look up callees or to call a specific callee; see
 	// secondURI.
@@ -238,8 +238,8 @@ func (s *Session) RoleIn(rules *auth.Realm) *auth.Role {
 	return role
 }
 
-// Actions authorizes action on uri, and returns the set of actions that the decision allows. It calls Decide with the
-// options of the message that is being handled.
+// Actions authorizes action on uri, and returns all actions that the permission or the authorizer's answer allows. An
+// authorizer receives the options of the message that is being handled.
 func (s *Session) Actions(action auth.Action, uri string) auth.Action {
 	return s.actions(access.Request{Action: action, URI: uri})
 }

@@ -35,7 +35,8 @@ func (s *Session) canDefer() bool {
 	return ok
 }
 
-// output returns the state of the connection's send buffer. It panics unless canDefer is true.
+// sendBufferState returns the state of the connection's send buffer. It panics if the connection cannot report that, so
+// check canDefer first.
 func (s *Session) output() contract.Output { return s.conn.(contract.OutputReporter).Output() }
 
 // bytesToConvert returns how many bytes of details and payload are not in the client's serialization.
@@ -59,7 +60,7 @@ func (s *Session) Defer(via *backlog.Via, d contract.Deferred) error {
 		e.finish(nil)
 		return nil
 	}
-	defer s.awaitQueueLimit(via, e.size) // may block, so it must run after gate.leave
+	defer s.awaitQueueLimit(via, e.size) // may block, so it must not run while s.gate holds up GOODBYE
 	defer s.gate.leave()
 	return s.queueMessage(via, e)
 }
@@ -97,15 +98,14 @@ func (s *Session) sendChecked(via *backlog.Via, m *wamp.Message) error {
 	}
 	// REGISTERED and SUBSCRIBED must not block, since one goroutine sends them for all sessions.
 	if m.Type != wamp.Registered && m.Type != wamp.Subscribed {
-		defer s.awaitQueueLimit(via, wamp.SizeHint(m)) // may block, so it must run after gate.leave
+		defer s.awaitQueueLimit(via, wamp.SizeHint(m)) // may block, so it must not run while s.gate holds up GOODBYE
 	}
 	defer s.gate.leave()
 	return s.sendInOrder(via, m)
 }
 
 // sendInOrder converts and checks m, and then sends it. It queues m instead if earlier messages are queued, or if
-// compressing m is too much work for the sender. It bypasses the sendGate, so it also works during and after ABORT or
-// GOODBYE.
+// compressing m is too much work for the sender. Unlike Send, it also works during and after ABORT or GOODBYE.
 func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 	m, err := s.prepare(m)
 	if err != nil {
@@ -215,9 +215,9 @@ func (s *Session) AwaitDeferred() {
 	}
 }
 
-// ClientIsSlow reports whether the connection's send buffer is full. It is for senders that drop messages for slow clients,
-// which must not happen because of the router's own backlog. So if only the queue of deferred messages is congested, it
-// first waits for those messages.
+// ClientIsSlow reports whether the connection's send buffer is full. Senders use it to drop messages for slow clients. The
+// router's own slowness must not cause such drops, so if only the queue for conversion and compression is congested, it
+// first waits for that queue.
 func (s *Session) ClientIsSlow() bool {
 	if s.congestedByDeferred() {
 		s.AwaitDeferred()
@@ -247,8 +247,9 @@ func (s *Session) awaitQueueRoom(ctx context.Context, lacksRoom func(*sendQueue)
 	return q.waitWhile(ctx, nil, func() bool { return lacksRoom(q) })
 }
 
-// awaitQueueLimit blocks while the send queue is at its limit. It does not block for a small message with a nil via: the
-// sender may be the event loop, which needs a Via to move its other connections to another goroutine.
+// awaitQueueLimit blocks while the send queue is at its limit. It does not block for a small message if via is nil. The
+// sender may then be an event loop that serves many connections, and without via these cannot be moved to another goroutine
+// first.
 func (s *Session) awaitQueueLimit(via *backlog.Via, size int) {
 	q := s.queue.Load()
 	if q != nil && (via != nil || size > backlog.LinkWork) {

@@ -11,9 +11,10 @@ import (
 // refuse it either: client libraries treat any message after GOODBYE as a protocol violation. So the GOODBYE itself says
 // which of the client's unanswered requests were not executed.
 //
-// If none of them was executed, its reason is wamp.CloseDrained. This uses the reason because libraries hide the details of
-// GOODBYE. A client has to opt in, since existing programs expect wamp.close.system_shutdown. Otherwise the detail
-// lastRequestKey names the last request that the router has started. Requests start in the order of their arrival.
+// If no unanswered request was executed, the GOODBYE's reason is wamp.CloseDrained. The reason carries this because
+// libraries hide the details of GOODBYE. A client has to opt in, since existing programs expect wamp.close.system_shutdown.
+// Otherwise the detail lastRequestKey names the last request that the router has started. Requests start in the order of
+// their arrival.
 
 const (
 	// repeatsCallsKey is the entry of HELLO.Details.authextra by which a client states that it reconnects after GOODBYE,
@@ -37,8 +38,8 @@ type startedRequests struct {
 	goodbye func()
 }
 
-// handleRecorded passes the new request s.in to the handler, after recording a CALL or PUBLISH in s.started. It must not be
-// used for a lease renewal that overtakes earlier requests.
+// recordAndHandle passes the current request to the handler. It first records a CALL or PUBLISH as started, so that GOODBYE
+// can state which requests may have been executed. It must not be used for a lease renewal that overtakes earlier requests.
 func (s *Session) handleRecorded() {
 	if s.started == nil || s.in.Type != wamp.Call && s.in.Type != wamp.Publish {
 		s.handle(false)

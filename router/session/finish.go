@@ -30,13 +30,13 @@ func (s *Session) Finishes() bool {
 // executed.
 func (s *Session) RepeatsCalls() bool { return s.isGoClient || s.repeatsCalls }
 
-// MarksTimeouts reports whether timeout errors for this client carry a keyword argument if the call reached no callee. Only
-// clients that repeat calls get it, since others may map the error to an exception without keyword arguments. Realms that
-// imitate Crossbar.io omit it, since their timeouts have another error URI.
+// MarksTimeouts reports whether a timeout error for this client states, in a keyword argument, that the call reached no
+// callee. Only clients that retry unexecuted calls get the argument, since others may map the error to an exception without
+// keyword arguments. Realms that imitate Crossbar.io omit it, since their timeouts have another error URI.
 func (s *Session) MarksTimeouts() bool { return s.RepeatsCalls() && !s.Crossbar() }
 
-// withdrawCalls refuses the queued calls of a client that repeats calls, since GOODBYE alone would not say that they were
-// not executed. The session is no longer open, so the client's repeats cannot start in it.
+// refuseQueuedCalls answers the queued calls with an error if the client retries unexecuted calls, since GOODBYE alone would
+// not say that they were not executed. The session is no longer open, so the client's retries cannot start in it.
 //
 // The exception is the Go client at shutdown, which waits for answers after GOODBYE. Its calls stay queued for up to
 // finishWithin, and the dealer refuses the remaining calls when the session ends.

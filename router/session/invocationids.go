@@ -13,7 +13,7 @@ import (
 type skippedIDs struct {
 	// old counts the ids of unsent INVOCATIONs that are below all ids still in use.
 	old wamp.ID
-	// recent lists, in ascending order, the ids of unsent INVOCATIONs that are not yet counted in the field old.
+	// recent lists, in ascending order, the ids of unsent INVOCATIONs that are not yet included in oldCount.
 	recent []wamp.ID
 }
 

@@ -49,8 +49,8 @@ func (s *Session) hasStaleAnswer(r *request) bool {
 	return got != nil && !s.cfg.Authorizers.Current(got.answer) && time.Since(r.authorization.arrived) > answerGrace
 }
 
-// decidable reports whether the oldest request can be authorized without waiting. It also starts the authorizer calls for
-// the later requests.
+// prefetchAuthorizations starts the authorizer calls for the waiting requests, and reports whether the oldest request can
+// now be authorized without waiting.
 func (s *Session) decidable(oldest *request) bool {
 	in := s.inbox
 	if s.hasStaleAnswer(oldest) {

@@ -80,8 +80,8 @@ func (p *Protocol) Receive(m *wamp.Message) (Step, error) {
 	return Ignore, nil
 }
 
-// inHandshake handles a message before the session is open. It returns step if m has the type want. Any other type except
-// ABORT and GOODBYE is a violation.
+// inHandshake handles a message before the session is open. It returns the given step if m has the expected type, want. Any
+// other type except ABORT and GOODBYE is a protocol violation.
 func (p *Protocol) inHandshake(m *wamp.Message, want wamp.MessageType, step Step, from phase, why string) (Step, error) {
 	switch m.Type {
 	case want:

@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// ConnectionDropped is the reason of an Ending whose client gets no WAMP message.
+// ConnectionDropped is the value of Ending.Reason if the router dropped the connection, for example because of a size, time
+// or memory limit. No client receives this text.
 const ConnectionDropped = "connection dropped"
 
 // Ending describes how the router ended or refused a session.

@@ -32,7 +32,7 @@ var beforeEncoding atomic.Pointer[func()]
 // goroutine sends them in order. A session has a sendQueue only while messages wait, or if it has skipped an invocation id.
 //
 // At the queue's limit a sender waits for the queue's goroutine, possibly with locks held. This cannot deadlock: the
-// goroutine acquires a sender's lock only while refusing is true, and no sender waits then.
+// goroutine acquires a sender's lock only to report a failed message, and no sender waits during that time.
 type sendQueue struct {
 	session *Session
 	// running is true from the first push until the last message has been sent. It changes with mu held.
@@ -44,7 +44,7 @@ type sendQueue struct {
 	events   int              // number of queued events that count against the limits softEvents and maxEvents
 	refusing bool             // the first message has failed, and its sender is being notified
 	detached bool             // the session no longer points to this queue, and nothing is added
-	advanced chan struct{}    // closed when a message leaves or refusing is set; nil while nothing waits
+	advanced chan struct{}    // closed when a message leaves the queue or fails; nil while no goroutine waits
 	skipped  skippedIDs
 }
 
@@ -89,7 +89,8 @@ func (e *queuedMessage) finish(err error) (replacement *wamp.Message) {
 	return e.Done(err)
 }
 
-// continues reports whether e belongs to the same call as the failed message refused, and so must not be sent.
+// continues reports whether e belongs to the same call as the given message, which has failed. If so, e must not be sent
+// either.
 func (e *queuedMessage) continues(refused *queuedMessage) bool {
 	if e.Request != refused.Request {
 		return false

@@ -8,12 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// loadInterval is the shortest time between two lines of a load stream. A line that reports a procedure's first waiting call
-// may come sooner.
+// loadInterval is the shortest time between two lines of GET /v1/load?watch=true, which streams the numbers of running and
+// waiting calls. A line that reports a procedure's first waiting call may come sooner.
 const loadInterval = time.Second
 
-// CallHeld notifies the load streams that a call has begun to wait for a procedure without callees. It
-// never blocks, and is cheap without streams.
+// CallHeld notifies the open streams of GET /v1/load that a call has begun to wait for a procedure without callees. It never
+// blocks, and is cheap if no stream is open.
 func (s *Server) CallHeld() { s.loadWatchers.changed(nil, ProcedureKey{}) }
 
 // load serves GET /v1/load (see v1alpha1.RouterLoad).
@@ -35,7 +35,7 @@ type loadStream struct {
 	out    lineWriter
 	last   map[ProcedureKey]v1alpha1.RouterProcedureLoad // the load last sent for each procedure
 	wrote  time.Time
-	// declared is the set of procedures that were declared at the last call of difference.
+	// declared is the set of procedures that were declared when the stream last checked for changes.
 	declared map[ProcedureKey]struct{}
 }
 

@@ -28,8 +28,8 @@ type Source interface {
 	State() v1alpha1.RouterReplicaState
 	// Missing returns why the replica is not ready, or nothing when it is.
 	Missing() []string
-	// NotServing returns why the replica does not serve clients. Unlike Missing it is empty until
-	// the drainDelay of a stopping replica is over.
+	// NotServing returns the reasons why the router does not serve clients. A stopping router is unready at once, but this
+	// list stays empty until its configured drainDelay has passed.
 	NotServing() []string
 	// Procedures yields all procedures with callees.
 	Procedures(yield func(v1alpha1.RouterProcedureState) bool)
@@ -41,7 +41,7 @@ type Source interface {
 	Links() v1alpha1.RouterLinks
 	// Callees returns a procedure with details of its callees.
 	Callees(key ProcedureKey) v1alpha1.RouterCallees
-	// Load returns the load of all declared procedures on this replica.
+	// Load returns the numbers of running and waiting calls of all declared procedures on this router.
 	Load() v1alpha1.RouterLoad
 	// Figures returns the call statistics of one procedure and its callees, or of all declared procedures if the key is nil.
 	Figures(of *ProcedureKey) v1alpha1.RouterFigures
@@ -155,8 +155,8 @@ func (s *Server) healthz(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, "ok\n")
 }
 
-// probeHandler returns a handler that responds with "ok" if missing returns nothing, and otherwise with status 503, verdict
-// and the returned reasons.
+// probeHandler returns the handler of a Kubernetes probe. If the function missing returns no reasons, the response is "ok".
+// Otherwise it has status 503, and consists of the text in verdict and those reasons.
 func probeHandler(missing func() []string, verdict string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		found := missing()

@@ -23,10 +23,11 @@ type ServiceSource interface {
 	Followers(ServiceKey) []ProcedureKey
 }
 
-// serviceChange is a change of a service that a stream has not reported yet.
+// serviceChange is a change of a WampService's state that has not yet been sent to a client of /v1/state.
 type serviceChange struct {
 	since time.Time
-	// election is true if the service's election has changed, so that its procedures may have a new active callee.
+	// election is true if the election of the service's active instance has changed, so that its procedures may have a new
+	// active callee.
 	election bool
 }
 
@@ -39,8 +40,8 @@ func (s *Server) allServices() []v1alpha1.RouterServiceState {
 	return slices.DeleteFunc(source.Services(source.ServiceKeys()), func(state v1alpha1.RouterServiceState) bool { return len(state.Instances) == 0 })
 }
 
-// changedServices returns the states of the services that have changed. If a service's election has changed, it adds the
-// service's procedures to the map procedures.
+// changedServices returns the states of the services that have changed. If a service may have elected another active
+// instance, its procedures are added to the given map of changed procedures.
 func (s *Server) changedServices(changes *watcher, procedures map[ProcedureKey]time.Time) []v1alpha1.RouterServiceState {
 	changed := changes.takeServices()
 	if len(changed) == 0 {
@@ -65,8 +66,8 @@ func (s *Server) changedServices(changes *watcher, procedures map[ProcedureKey]t
 	return states
 }
 
-// noteService records a change of the service that key belongs to. It reports whether key identifies the service's election,
-// and not a procedure.
+// noteService records a change of the WampService that key belongs to. It reports whether key identifies the election of the
+// service's active instance, rather than one of its procedures.
 func (w *watcher) noteService(source ServiceSource, key ProcedureKey) (isElection bool) {
 	if source == nil || w.wanted == nil || key.URI == "" {
 		return false

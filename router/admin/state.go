@@ -48,7 +48,8 @@ func (s *Server) state(w http.ResponseWriter, r *http.Request) {
 type scope struct {
 	// wanted reports whether the response includes a procedure. If it is nil, no procedure is included.
 	wanted func(ProcedureKey) bool
-	// selection is nil if all procedures must be read.
+	// selection is the request's filter, which allows reading only the matching procedures. It is nil if all procedures must
+	// be read.
 	selection *view.Selection
 	totals    bool
 }
@@ -109,8 +110,9 @@ func (s *Server) follow(r *http.Request, out *lineWriter, changes *watcher, scop
 	}
 }
 
-// withTotals adds the totals to line if scope asks for them. If the router has loaded a new snapshot, it returns the full
-// state instead, because the snapshot affects which procedures are selected.
+// withTotals adds the router's total counts of procedures and registrations to line, if the request has asked for them. If
+// the router has loaded a new configuration snapshot, it returns the full state instead, because the snapshot affects which
+// procedures are selected.
 func (s *Server) withTotals(line *v1alpha1.RouterState, scope scope, last *v1alpha1.RouterReplicaState) *view.State {
 	switch {
 	case !scope.totals || line.Router == nil:
@@ -175,7 +177,8 @@ func (s *Server) addSelected(state *view.State, scope scope) {
 	}
 }
 
-// difference returns the changes since last, or nil when there are none.
+// difference returns the next line of a state stream, with the changes since the previous line, or nil if there are none.
+// The argument last is the router's own state as it was last sent.
 func (s *Server) difference(changes *watcher, last *v1alpha1.RouterReplicaState) *v1alpha1.RouterState {
 	replica, procedures := changes.take()
 	state := &v1alpha1.RouterState{Services: s.changedServices(changes, procedures)}

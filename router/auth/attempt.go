@@ -44,8 +44,8 @@ type Attempt struct {
 	// AwaitTurn waits for a permit to call an authenticator, whose concurrent calls are limited. It returns the context for
 	// the call, and a function that releases the permit. Its error is a *Refusal, or wraps ErrUnreachable. It may be nil.
 	AwaitTurn func(ctx context.Context, realm, procedure string) (_ context.Context, end func(answered bool), _ error)
-	// OtherRealm returns the rules of the realm that an authenticator selects for the client, or
-	// nil.
+	// OtherRealm looks up a realm by name, for an authenticator that assigns the client to another realm. It returns nil if
+	// there is no such realm.
 	OtherRealm func(realm string) *Realm
 
 	// ignoresCookies is true for an HTTP request with explicit credentials, which is never authenticated by its cookies.
@@ -130,7 +130,8 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 // maxMethods is how many of the authentication methods in a client's HELLO are considered.
 const maxMethods = 16
 
-// prove challenges the client by method to prove that it is the principal p, and returns the resulting identity.
+// challengePrincipal uses the given authentication method to verify that the client is the principal p, and returns the
+// resulting identity.
 func (r *Realm) prove(method string, a *Attempt, p *principal) (Identity, error) {
 	id := p.identity(method)
 	var ok bool

@@ -44,8 +44,8 @@ const authenticatorTimeout = 5 * time.Second
 // authenticator is a procedure that authenticates clients.
 type authenticator struct {
 	realm, procedure string
-	// method is the authenticator's key in Realm.authenticators. A log-in by cookie always has the method "ticket", even if
-	// this key differs.
+	// method is the authentication method under which the realm looks up this authenticator. A session that logs in by
+	// cookie always reports the method "ticket", even if this field differs.
 	method string
 	// cookie is the name of the session cookie that the authenticator verifies, or "".
 	cookie string
@@ -343,7 +343,8 @@ func (v *verdict) identity(a *Attempt, method string) Identity {
 	return id
 }
 
-// admitAnonymousDynamic authenticates an anonymous client by an authenticator.
+// admitAnonymousDynamic asks an authenticator procedure whether to admit an anonymous client, and returns the identity that
+// it assigns.
 func (r *Realm) admitAnonymousDynamic(ctx context.Context, a *Attempt, by *authenticator) (Identity, error) {
 	v, err := r.askAuthenticator(ctx, by, Anonymous, a, nil)
 	if err != nil {

@@ -50,7 +50,8 @@ func (r *Role) Asks(match wamp.Match, uri string) *Authorizer {
 	return r.authorizer
 }
 
-// AsksAboutRest returns the role's authorizer, or nil if a single permission matches all URIs of the pattern. Unlike Asks,
+// AsksAboutRest returns the authorizer procedure that decides on those URIs of a pattern that no permission of the role
+// matches. It returns nil if the role has no authorizer, or if a single permission matches the whole pattern. Unlike Asks,
 // it returns the authorizer even if permissions match some of the URIs.
 func (r *Role) AsksAboutRest(match wamp.Match, uri string) *Authorizer {
 	if r == nil || r.authorizer == nil {

@@ -129,7 +129,8 @@ func (i *issuer) unverifiedBy(p *verifiedToken) string {
 }
 
 // roleOf returns the role that a token grants in r, or else the issuer's default role, or nil. If the token lists several
-// roles, it prefers wanted, and then follows the realm's order of declaration, because issuers list roles in no fixed order.
+// roles, it prefers the role that the client requested (wanted), and then follows the realm's order of declaration, because
+// issuers list roles in no fixed order.
 func (i *issuer) roleOf(r *Realm, p *verifiedToken, wanted string) *Role {
 	names := i.roleNames(p)
 	for _, name := range append([]string{wanted}, r.tokens.roles...) {

@@ -35,9 +35,10 @@ func (r *Realm) decoyKey(given []byte, secrets *secrets) []byte {
 	return mac(given, "decoys of realm "+r.name)
 }
 
-// decoy returns a fake principal for an unknown name, the same for each attempt. It copies the methods and parameters of a
-// real principal, and has its own salt and pseudo-random secrets. If method is not empty, it copies a principal that
-// supports method, if there is any.
+// decoy returns a fake principal for an unknown name, so that the challenge does not reveal which names exist. The result is
+// the same for each attempt. It copies the methods and parameters of a real principal, and has its own salt and
+// pseudo-random secrets. If an authentication method is given, it copies a principal that supports that method, if there is
+// any.
 func (r *Realm) decoy(name, method string) *principal {
 	like := r.template(name, method)
 	d := &principal{authID: name, decoy: true, role: like.role}
@@ -60,7 +61,7 @@ func (r *Realm) decoy(name, method string) *principal {
 	return d
 }
 
-// decoyCRA returns a fake WAMP-CRA key for an unknown name. The argument like supplies the parameters of the key derivation.
+// decoyCRA returns a fake WAMP-CRA key for an unknown name, with the same key derivation parameters as the given key.
 func (r *Realm) decoyCRA(name string, like *craKey) *craKey {
 	return &craKey{
 		secret: r.decoySecret("wampcra", name), salt: fakeSalt(like.salt, r.decoySecret("wampcra salt", name)),
@@ -71,8 +72,8 @@ func (r *Realm) decoyCRA(name string, like *craKey) *craKey {
 // decoySecret derives a fake secret from a label and an unknown name. The result is the same for each attempt.
 func (r *Realm) decoySecret(what, name string) []byte { return mac(r.key, what+"\x00"+name) }
 
-// template returns the real principal that the fake principal for name imitates. If no principal supports method, because
-// only an authenticator provides it, template returns a principal with default parameters.
+// decoyTemplate returns the real principal to imitate when a client with an unknown name is challenged. If no principal
+// supports the given method, because only an authenticator provides it, the result is a principal with default parameters.
 func (r *Realm) template(name, method string) *principal {
 	able := r.order
 	if method != "" {

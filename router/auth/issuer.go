@@ -61,8 +61,8 @@ func (r *Realm) newIssuer(t *v1alpha1.TokenIssuer, secrets *secrets) *issuer {
 // accountMethod is the value of Problem.Method for a log-in with a ServiceAccount token.
 const accountMethod = "the token of a ServiceAccount"
 
-// newAccountIssuer returns the issuer of the tokens of ServiceAccounts. Its name, its keys and the
-// audience of the cluster are written by the operator.
+// newServiceAccountIssuer returns the verifier of Kubernetes ServiceAccount tokens. The operator supplies the issuer's name,
+// its public keys and the cluster's audience.
 func (r *Realm) newAccountIssuer(authID string, secrets *secrets) *issuer {
 	value, err := secrets.publicValue(v1alpha1.ServiceAccountKeys())
 	var about v1alpha1.ServiceAccountIssuer
@@ -102,7 +102,7 @@ func (i *issuer) setKeys(set []byte, err error) {
 	i.keysErr = err
 	i.verifier = oidc.NewVerifier(i.name, &oidc.StaticKeySet{PublicKeys: public}, &oidc.Config{
 		SupportedSigningAlgs: algorithms,
-		SkipClientIDCheck:    true, // verify checks the audience, which may be in another claim
+		SkipClientIDCheck:    true, // the audience is checked separately, because it may be in another claim
 	})
 }
 

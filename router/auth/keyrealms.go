@@ -4,8 +4,8 @@ import (
 	"slices"
 )
 
-// keyOwners returns the realms in r.keyRealms that declare the client's cryptosign public key. As in Crossbar.io, the key
-// selects the realm of a client that names none.
+// realmsWithKey returns the realms that declare the client's cryptosign public key, among the candidates in r.keyRealms. As
+// in Crossbar.io, the key selects the realm of a client that names none.
 func (r *Realm) keyOwners(a *Attempt) []*Realm {
 	return slices.DeleteFunc(slices.Clone(r.keyRealms), func(in *Realm) bool {
 		p := in.find(Cryptosign, a)

@@ -27,9 +27,9 @@ type Realm struct {
 	ofTenant bool
 	// authenticators maps each authentication method to its authenticator.
 	authenticators map[string]*authenticator
-	// keyRealms and tenants serve clients that name no realm, and are set only by WithoutRealm. keyRealms lists the realms
-	// that a cryptosign key can select (see admitByKey). tenants holds the rules of the realms outside the WampCluster's
-	// namespace (see leavesToTenants).
+	// keyRealms and tenantRealms are set only in the merged rules for clients whose HELLO names no realm. keyRealms lists
+	// the realms that a client's cryptosign public key can select. tenantRealms holds the merged rules of the realms outside
+	// the WampCluster's namespace, which apply only if no other realm supports the client's methods.
 	keyRealms []*Realm
 	tenants   *Realm
 	// warn logs a warning about an unsafe configuration. It may be nil. See Options.Warn.
@@ -165,15 +165,15 @@ type Identity struct {
 	// Attributes are the facts about the client that were verified at log-in, such as its tenant. It is nil if there are
 	// none.
 	Attributes *attributes.Set
-	// basis records how the log-in was verified. It is nil if all its fields are zero. It is a pointer to save memory,
-	// because every session has an Identity.
+	// verification records how the log-in was verified. It is nil if all its fields are zero. It is a pointer to save
+	// memory, because every session has an Identity.
 	basis *loginBasis
 }
 
 // loginBasis records how a log-in was verified, so that the session can be checked against changed rules. It does not change
 // once the client is admitted.
 type loginBasis struct {
-	// issuer has verified the client's token. It is nil without a token.
+	// issuer is the issuer of the client's token, or nil if the client used no token.
 	issuer *issuer
 	// authIDVerified is true if an authenticator has verified Identity.AuthID.
 	authIDVerified bool
@@ -184,7 +184,7 @@ type loginBasis struct {
 	recheck func(r *Realm) bool
 }
 
-// basisOrZero returns *id.basis, or the zero value if id.basis is nil.
+// verificationOrZero returns the record of how the log-in was verified, or the zero value if there is none.
 func (id *Identity) basisOrZero() loginBasis {
 	if id.basis == nil {
 		return loginBasis{}

@@ -42,8 +42,8 @@ func failed(cause error, format string, args ...any) error {
 	return &Refusal{URI: wamp.ErrAuthenticationFailed, Message: fmt.Sprintf(format, args...), Cause: cause}
 }
 
-// noMatchingMethod returns the refusal for a client that offers no usable method. If HELLO only lacked a detail of a supported
-// method, missing is the message that says so.
+// noMatchingMethod returns the refusal for a client that offers no usable authentication method. If HELLO only lacked a
+// detail that a supported method needs, the second argument is the message that says so.
 func noMatchingMethod(methods []string, missing string) error {
 	switch {
 	case missing != "":

@@ -3,7 +3,7 @@ package auth
 import "context"
 
 // Renew verifies a fresh token for a session that has logged in with a token, and returns the renewed identity. The token
-// must prove the same identity as current, so only the expiry can differ. The error is a *Refusal.
+// must prove the session's current identity, so only the expiry can differ. The error is a *Refusal.
 func (r *Realm) Renew(ctx context.Context, current Identity, token string) (Identity, error) {
 	by := r.tokens.issuerFor(token)
 	before := current.basisOrZero().issuer

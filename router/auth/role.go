@@ -30,11 +30,11 @@ type Role struct {
 
 	// templated lists the permissions with placeholders, such as {authid}. They grant nothing until ForClient expands them.
 	templated []v1alpha1.Permission
-	// unfilled handles the permissions with {attribute:NAME} while that placeholder has no value. It is nil if there are no
-	// such permissions.
+	// missingAttribute restricts the role for a client that has no value for the placeholder {attribute:NAME} in its
+	// permissions. It is nil if no such placeholder is left.
 	unfilled *missingAttributeRules
 
-	// registrable is this role without its permissions on wamp.* URIs, or nil if it has none. Registrations of patterns are
+	// withoutMeta is this role without its permissions on wamp.* URIs, or nil if it has none. Registrations of patterns are
 	// checked against it.
 	registrable *Role
 }
@@ -164,8 +164,8 @@ func (r *Role) byPrefix(uri string) (allow Action, found bool) {
 	return 0, false
 }
 
-// withRegistrable sets r.registrable to the role without its permissions on wamp.* URIs, and returns r. Pattern
-// registrations are checked against that role. The router answers wamp.* calls itself, so a permission that restricts them
+// initWithoutMeta stores in r a copy of the role without its permissions on wamp.* URIs, and returns r. Pattern
+// registrations are checked against that copy. The router answers wamp.* calls itself, so a permission that restricts them
 // must not prevent a callee from registering a catch-all pattern.
 func (r *Role) withRegistrable(from *v1alpha1.Role) *Role {
 	rest := slices.DeleteFunc(slices.Clone(from.Permissions), func(p v1alpha1.Permission) bool {

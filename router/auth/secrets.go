@@ -44,8 +44,8 @@ func (s *secrets) value(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	return content, nil
 }
 
-// publicValue returns a value of a Secret that is not confidential, such as public keys. It does not add the value to the
-// hash s.seen. The fake principals for unknown names are derived from that hash, and must not change with such a value.
+// publicValue returns a value of a Secret that is not confidential, such as public keys. It does not add the value to
+// s.valuesHash. The fake principals for unknown names are derived from that hash, and must not change with such a value.
 func (s *secrets) publicValue(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if s.get != nil {
 		if data, ok := s.get(s.namespace, ref.Name); ok && len(data[ref.Key]) > 0 {

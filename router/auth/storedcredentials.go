@@ -23,8 +23,8 @@ var credentialFields = map[string][]string{
 }
 
 // readCredentials reads the credentials in an authenticator's answer. It returns an error if the answer has credential
-// fields, but the client can prove none of them by method. That includes a null field of this method, which a database
-// returns for an account without the credential.
+// fields, but none is usable with the client's authentication method. That includes a null field for this method, which a
+// database returns for an account without the credential.
 func readCredentials(answer map[string]any, method string) (c storedCredentials, err error) {
 	switch method {
 	case Cryptosign:

@@ -83,14 +83,14 @@ func (u *missingAttributeRules) values(match wamp.Match, uri string) (values []s
 	return values
 }
 
-// forSomeValue expands the role with each attribute value that could affect the URI or pattern, and reports whether holds is
-// true for any of the results. u may be nil.
+// forSomeValue fills the role's {attribute:NAME} placeholder with each value that could affect the URI or pattern, and
+// reports whether the given predicate is true for any of the resulting roles. u may be nil.
 func (u *missingAttributeRules) forSomeValue(match wamp.Match, uri string, holds func(filled *Role) bool) bool {
 	return slices.ContainsFunc(u.values(match, uri), func(value string) bool { return holds(u.declared.expand(u.authID, value)) })
 }
 
-// restrict returns the actions in allow that the role permits on uri with every value of the attribute. It adds NameCaller
-// or NamePublisher if any value requires that disclosure.
+// restrict returns those of the given actions that the role permits on uri, whichever value fills its {attribute:NAME}
+// placeholder. It adds NameCaller or NamePublisher if any value forces the disclosure of the client's identity.
 func (u *missingAttributeRules) restrict(allow Action, uri string) Action {
 	either := allow
 	for _, value := range u.values(wamp.Exact, uri) {

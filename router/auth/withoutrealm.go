@@ -30,8 +30,8 @@ func WithoutRealm(realms []*Realm) *Realm {
 		return nil
 	}
 	merged.tenants = tenants
-	// Adopt the dialect of the tenants' realms only if merged has no authenticators, because the dialect also selects the
-	// details that authenticators receive.
+	// Adopt the dialect of the realms in other namespaces only if the realms in the WampCluster's namespace have no
+	// authenticators, because the dialect also selects the details that authenticators receive.
 	if len(merged.authenticators) == 0 {
 		merged.crossbar = tenants.crossbar
 	}
@@ -64,7 +64,7 @@ func mergeRealms(realms []*Realm) *Realm {
 	return merged
 }
 
-// leavesToTenants reports whether a client that names no realm is to be checked by r.tenants, the realms outside the
+// fallsBackToTenantRealms reports whether a client that names no realm must be authenticated by the realms outside the
 // WampCluster's namespace. That is the case if only those realms support any of its methods.
 func (r *Realm) leavesToTenants(methods []string, a *Attempt) bool {
 	if r.tenants == nil {

@@ -21,7 +21,8 @@ func decode(file string, doc *yaml.Node, into any) []*Problem {
 	return decodeKnown(file, doc, into, nil)
 }
 
-// decodeKnown is like decode, but if unknown is not nil, it skips unknown fields and calls unknown with the path of each.
+// decodeKnown is like decode, but if the callback is not nil, unknown fields are not errors: it skips them, and passes the
+// path of each to the callback.
 func decodeKnown(file string, doc *yaml.Node, into any, unknown func(path string)) []*Problem {
 	d := &decoder{file: file, unknown: unknown}
 	value := d.value(doc, reflect.TypeOf(into).Elem(), "")

@@ -37,15 +37,17 @@ type Documents struct {
 	// Ignored holds a message, with file and line, for each part of the manifests that has no effect on a router, such as
 	// most fields of a WampCluster.
 	Ignored []string
-	// Refused is the number of entries in Ignored that describe a cross-namespace reference which the target WampRealm has
-	// not granted.
+	// Refused is the number of messages in Ignored that concern a reference to a WampRealm in another namespace without that
+	// realm's permission.
 	Refused int
 	// Unknown holds a warning for each field of a WampProcedure or WampService that this router's release does not support.
 	// Such fields have no effect.
 	Unknown []string
-	// advice holds the warnings found during parsing, each with file and line. Warnings includes them.
+	// advice holds the warnings found during parsing, each with file and line. The method Warnings returns them, among
+	// others.
 	advice []string
-	// refused and misread are the results of RefusedByKubernetes and NotServedAsWritten.
+	// schemaViolations lists the values that the Kubernetes API server would refuse. misreadValues lists those among them
+	// that a router would misinterpret, such as a fraction in an integer field.
 	refused, misread []error
 }
 
@@ -240,8 +242,8 @@ func (d *Documents) Egress() *v1alpha1.Egress {
 	return d.Cluster.Spec.Egress
 }
 
-// object decodes, defaults and validates one resource, and reports whether it is valid. It calls unknown for each unknown
-// field. If unknown is nil, such fields are errors.
+// object decodes, defaults and validates one resource, and reports whether it is valid. Unknown fields are passed to the
+// callback argument or, if that is nil, are errors.
 func (p *parser) object(path string, doc *yaml.Node, into interface {
 	Default()
 	Validate() error

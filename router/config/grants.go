@@ -8,9 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/grants"
 )
 
-// enforceGrants drops the resources and references in users' manifests that use a WampRealm of another namespace without
-// that realm's grant, as the operator does. It skips the operator's snapshot, which contains no grants because the operator
-// has already enforced them.
+// enforceGrants drops the resources and references in users' manifests that use a WampRealm of another namespace, unless
+// that realm grants their namespace access. It skips the operator's snapshot, to which the operator has already applied the
+// same rule.
 func (p *parser) enforceGrants() {
 	realms := make(map[string]*v1alpha1.WampRealm, len(p.docs.Realms))
 	for _, realm := range p.docs.Realms {

@@ -24,7 +24,8 @@ func Misread(configuration string) []*Problem {
 		misreadIn[v1alpha1.RouterPeers](PeersFile(configuration), v1alpha1.KindRouterPeers)...)
 }
 
-// misreadIn implements Misread for one file, which should contain a document of type T with the given kind.
+// misreadSettingsIn returns a Problem for each setting in one file that a router accepts but does not use as written. The
+// file should contain a document of type T with the given kind.
 func misreadIn[T any](path, kind string) []*Problem {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a second read of a named pipe would block
 		return nil

@@ -24,9 +24,8 @@ func PeersFile(configuration string) string {
 	return filepath.Join(filepath.Dir(configuration), v1alpha1.RouterPeersFile)
 }
 
-// LoadPeers reads a file with RouterPeers. It returns an empty value when the file does not exist
-// or has another kind. Unknown fields are skipped, since a later operator may write them; unknown
-// is called with their paths.
+// LoadPeers reads a RouterPeers manifest. It returns an empty value if the file does not exist or has another kind. Unknown
+// fields are skipped, since a later operator may write them; their paths are passed to the callback.
 func LoadPeers(path string, unknown func(field string)) (*v1alpha1.RouterPeers, error) {
 	peers := &v1alpha1.RouterPeers{}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {

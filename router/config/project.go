@@ -29,7 +29,8 @@ func WatchProject(ctx context.Context, log *slog.Logger, paths []string, apply f
 	watchFolders(ctx, log, paths, w.load)
 }
 
-// markUnrelated sets file.unrelated for other tools' YAML files, except for files that are listed explicitly in paths.
+// markUnrelated flags other tools' YAML files, such as compose.yaml, so that they are skipped. Files that are listed
+// explicitly in paths are never flagged.
 func markUnrelated(files []file, paths []string) {
 	for i, f := range files {
 		named := slices.ContainsFunc(paths, func(path string) bool { return filepath.Clean(path) == filepath.Clean(f.path) })

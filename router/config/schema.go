@@ -11,8 +11,8 @@ import (
 // served such documents, so a router serves them with a warning.
 func (d *Documents) RefusedByKubernetes() []error { return d.refused }
 
-// NotServedAsWritten returns the subset of RefusedByKubernetes whose values a router would misinterpret, such as a fraction
-// in an integer field. They make "wamp-router check -f" fail.
+// NotServedAsWritten returns an error for each value that the API server would refuse and that a router would misinterpret,
+// such as a fraction in an integer field. They make "wamp-router check -f" fail.
 func (d *Documents) NotServedAsWritten() []error { return d.misread }
 
 // checkSchema validates an otherwise valid resource against its CRD's schema, and records the violations as warnings. It

@@ -125,9 +125,9 @@ func (q *request) refuseClient(r *session.Refusal) {
 	q.refuse(status, r.URI, r.Message)
 }
 
-// closeInMinority sets "Connection: close" if the request failed because this router is in the minority of a split: the call
-// was refused for that reason, or the authorizer gave no decision. The client must reconnect, because a load balancer sends
-// only new connections to the majority.
+// closeInMinority sets "Connection: close" if the request failed because this router is on the minority side of a network
+// partition: the call was refused for that reason, or the authorizer gave no decision. The client must reconnect, because a
+// load balancer sends only new connections to the majority.
 func (q *request) closeInMinority() {
 	minority := q.server.cfg.Minority
 	lacksAuthorizer := q.authorizerIsDown() && minority != nil && minority()

@@ -24,8 +24,8 @@ type Credentials struct {
 	Method string
 
 	ticket string
-	// proves verifies the request's signature, and is nil for an unsigned request. For a signed request, body, action and
-	// uri must be set before Check is called.
+	// verifier checks the request's signature, and is nil for an unsigned request. For a signed request, the fields body,
+	// action and uri must be set before Check is called.
 	proves signatureVerifier
 	scheme v1alpha1.SignatureScheme
 	body   []byte
@@ -65,9 +65,9 @@ func (c *Credentials) checkSigned(rules *auth.Realm, scheme v1alpha1.SignatureSc
 	})
 }
 
-// ambiguous reports whether a webhook's signature could have been made for another purpose and replayed. The sender chooses
-// the body, so it could submit other text that was signed with the same secret. Such text is a WAMP-CRA challenge, or the
-// signed text of a Crossbar.io request or of another webhook scheme. The latter two are recognized by not being JSON.
+// mayBeRepurposed reports whether a webhook's signature could have been made for another purpose and replayed. The sender
+// chooses the body, so it could submit other text that was signed with the same secret. Such text is a WAMP-CRA challenge,
+// or the signed text of a Crossbar.io request or of another webhook scheme. The latter two are recognized by not being JSON.
 func (c *Credentials) ambiguous(scheme v1alpha1.SignatureScheme) bool {
 	if scheme == v1alpha1.SchemeCrossbar || scheme == v1alpha1.SchemeGitLab {
 		return false
@@ -130,8 +130,8 @@ var signatureParameters = []string{"key", "timestamp", "seq", "nonce", "signatur
 // 128 random bits as the nonce.
 var integer = regexp.MustCompile(`^[+-]?[0-9]{1,80}$`)
 
-// signedPath returns the line that precedes the body in the signed text: the path, with the query parameter match if there
-// is one. It returns "" for a request in Crossbar.io's format, whose URI is in the body.
+// signedPath returns the line that precedes the body in the text that a request's signature covers: the path, with the query
+// parameter "match" if there is one. It returns "" for a request in Crossbar.io's format, whose URI is in the body.
 func (q *request) signedPath(query url.Values) string {
 	if q.operation.field != "" && q.uri == "" {
 		return ""

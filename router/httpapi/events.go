@@ -35,7 +35,7 @@ type subscription struct {
 	topic    string
 	match    wamp.Match
 	retained bool
-	position string // where to resume in the history; empty without Last-Event-ID
+	position string // where to resume in the topic's event history; empty without Last-Event-ID
 }
 
 // eventsQuery parses the query of a request for an event stream. Besides credentials, only match and get_retained are

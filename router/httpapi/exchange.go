@@ -25,7 +25,8 @@ type exchange struct {
 
 var _ contract.MinorityObserver = (*exchange)(nil)
 
-// RefusedInMinority implements contract.MinorityObserver.
+// RefusedInMinority records that the call was refused because this router is on the minority side of a network partition. It
+// implements contract.MinorityObserver.
 func (x *exchange) RefusedInMinority() { x.refusedInMinority.Store(true) }
 
 // answer is a RESULT, a PUBLISHED or an ERROR.
@@ -75,7 +76,8 @@ func (x *exchange) Format() wamp.Format   { return wamp.JSON }
 func (x *exchange) Info() *transport.Info { return x.info }
 func (x *exchange) Via() *backlog.Via     { return &x.via }
 
-// The other methods of session.Conn do nothing, because an exchange reads no messages and has no send queue.
+// The other methods of session.Conn do nothing, because the session of an HTTP request reads no messages and has no send
+// queue.
 func (x *exchange) ReadMessage() ([]byte, error)          { return nil, io.EOF }
 func (x *exchange) Wake()                                 {}
 func (x *exchange) Left()                                 {}

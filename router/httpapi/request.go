@@ -215,7 +215,8 @@ func (q *request) admit(c *Credentials) bool {
 		q.subscriber = q.realm.Broker.Join(q.session)
 	}
 	q.realm.admitted.add(q)
-	if q.realm.Access.Load() != rules || !rules.HTTP() { // a concurrent Realm.Recheck may have missed this request
+	// If the access rules have just changed, a concurrent Realm.Recheck of the open requests may have missed this request.
+	if q.realm.Access.Load() != rules || !rules.HTTP() {
 		q.recheck()
 	}
 	return true
@@ -254,8 +255,8 @@ func (q *request) answerAfterClose() *answer {
 	return nil
 }
 
-// answerAtStop returns the answer that has arrived when the drain times out, or writes a 503 response and returns nil. A
-// call that still waits for a callee is refused as not executed.
+// answerAtStop is called when a stopping router's drain times out. It returns the request's answer if that has arrived, or
+// else writes a 503 response and returns nil. A call that still waits for a callee is refused as not executed.
 func (q *request) answerAtStop() *answer {
 	if q.caller != nil {
 		q.caller.RefuseWaitingCalls(stoppingText)
@@ -292,7 +293,7 @@ func withTrace(options wamp.Dict, h http.Header) wamp.Dict {
 	return w.Dict()
 }
 
-// withTrue returns a copy of options in which the option name is true.
+// withOptionEnabled returns a copy of options in which the named option is true.
 func withTrue(options wamp.Dict, name string) wamp.Dict {
 	w := wamp.StartDict(wamp.JSON, nil)
 	for key, value := range options.All() {

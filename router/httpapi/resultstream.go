@@ -28,7 +28,8 @@ type resultStream struct {
 	*stream
 	// slowDownBytes is how many bytes may be queued before the callee is slowed down, as for a WAMP caller.
 	slowDownBytes int
-	// lastBlock is the length of the block that takeBlock returned last. It is used to size the next block. Guarded by mu.
+	// lastBlockSize is the length of the last buffer of progressive results that was dequeued. It is used to size the next
+	// buffer. Guarded by mu.
 	lastBlock int
 }
 

@@ -29,7 +29,7 @@ type stream struct {
 
 	mu      sync.Mutex
 	waiting [][]byte
-	bytes   int           // the total length of the texts in waiting
+	bytes   int           // the total size of the queued events
 	ended   bool          // true after an overflow, or after the client has disconnected
 	room    chan struct{} // closed when the queue has room again; nil unless WaitRoom waits
 }

@@ -27,9 +27,9 @@ const (
 	// anyway, because HAProxy's stock configuration gives up after 50 s of silence, and nginx after 60 s. A call that times
 	// out after 45 s still gets its error status.
 	statusWait = 46 * time.Second
-	// stoppingCheck is how often a stopping router checks whether a streamed call must end. One check is not enough, for two
-	// reasons. A running call can go back to waiting for a callee. And a procedure's duringHandover: End spares the streams
-	// that have only just begun.
+	// stoppingCheckInterval is how often a stopping router checks whether a streamed call must end. One check is not enough,
+	// for two reasons. A running call can go back to waiting for a callee. And the procedure setting "duringHandover: End"
+	// does not end a stream that has only just begun.
 	stoppingCheck = 250 * time.Millisecond
 
 	stoppingText = "the call was not executed because the router stops: repeat it"

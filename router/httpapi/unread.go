@@ -21,7 +21,7 @@ type unreadBudget struct {
 
 	mu    sync.Mutex
 	bytes int64
-	large map[*unreadAccount]struct{} // the accounts that hold more than budget.Small
+	large map[*unreadAccount]struct{} // the requests whose unread response exceeds budget.Small bytes
 }
 
 // unreadAccount tracks the bytes that the client of one HTTP request has yet to read.
@@ -35,7 +35,8 @@ type unreadAccount struct {
 	closed bool
 }
 
-// take charges n bytes to the account. If they do not fit in memory, it drops the request and returns false.
+// take reserves n more bytes for the request's unread response. If they do not fit in the memory budget, it cancels the
+// request and returns false.
 func (a *unreadAccount) take(n int) bool {
 	u := a.pool
 	u.mu.Lock()
@@ -70,9 +71,9 @@ func (u *unreadBudget) underMemoryPressure() bool {
 	return limit > 0 && (u.bytes > limit/8 || u.memory.Used() > limit/2)
 }
 
-// makeRoom cancels other requests until n more bytes fit in memory for the request of taker, and reports whether they fit.
-// It starts with the request with the most unread bytes. It cancels a request only if its client has stopped reading, or if
-// it holds at least twice as much as taker would.
+// evictToFit cancels other requests until n more bytes fit in memory for the given request, and reports whether they fit. It
+// starts with the request with the most unread bytes. It cancels a request only if its client has stopped reading, or if it
+// holds at least twice as much as the given request would.
 func (u *unreadBudget) makeRoom(taker *unreadAccount, n int) bool {
 	var slow []*unreadAccount
 	for a := range u.large {
@@ -98,7 +99,7 @@ func (a *unreadAccount) refund(n int) {
 	}
 }
 
-// close returns all bytes of the account to the memory budget. Later calls of take fail.
+// close returns all bytes reserved for the response to the memory budget. Later reservations fail.
 func (a *unreadAccount) close() {
 	a.pool.mu.Lock()
 	defer a.pool.mu.Unlock()
@@ -106,7 +107,7 @@ func (a *unreadAccount) close() {
 	a.release(a.bytes)
 }
 
-// evict releases the account's memory and cancels its request. a.pool.mu must be held, as for release.
+// evict releases the memory reserved for the response, and cancels its request. Both evict and release require a.pool.mu.
 func (a *unreadAccount) evict() {
 	a.closed = true
 	a.release(a.bytes)

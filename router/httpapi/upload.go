@@ -28,7 +28,7 @@ func (u uploads) forRealm() uploads {
 	return uploads{verified: budget.New(u.verified.Limit()/2, u.verified), signed: budget.New(u.signed.Limit()/4, u.signed)}
 }
 
-// upload is a request body that calls reserve when it turns out to be large.
+// upload wraps a request body, and reserves memory for it once the body turns out to be large.
 type upload struct {
 	io.ReadCloser
 	read    int

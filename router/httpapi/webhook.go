@@ -54,7 +54,8 @@ func webhookOf(r *http.Request, authID string, now time.Time) (c *Credentials, w
 		c = &Credentials{Method: auth.WampCRA, AuthID: authID, scheme: p.scheme}
 		c.proves, why = p.read(r, value, now)
 		if signature := r.Header.Get("Webhook-Signature"); signature != "" && p.scheme != v1alpha1.SchemeStandardWebhooks {
-			c.standardFallback, _ = standardProof(r, signature, now) // if this signature is malformed, only c.proves is tried
+			// If this signature is malformed, only the other scheme's header is checked.
+			c.standardFallback, _ = standardProof(r, signature, now)
 		}
 		return c, why
 	}

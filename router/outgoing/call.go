@@ -56,7 +56,7 @@ func (c *callee) call(ctx context.Context, call *message) answer {
 	return result
 }
 
-// answerTo converts a, the last HTTP attempt of a call, to a WAMP result or error.
+// answerTo converts the last HTTP attempt of a call to a WAMP result or error.
 func (c *callee) answerTo(ctx context.Context, spec *serviceSpec, a *attempt, body []byte) answer {
 	switch {
 	case ctx.Err() != nil:

@@ -36,7 +36,7 @@ type callee struct {
 	requests requestCounts
 
 	ctx          context.Context // canceled to abort the open calls
-	wanted       context.Context // canceled by retire, to unregister the procedure
+	wanted       context.Context // canceled to unregister the procedure
 	retire       context.CancelFunc
 	unregistered chan wamp.Payload // receives the reason why the registration was refused or revoked
 	calls        sync.WaitGroup
@@ -45,7 +45,7 @@ type callee struct {
 	// reader serializes the calls of those dealer.Client methods that normally only a connection's reader goroutine calls.
 	reader sync.Mutex
 	conn   conn
-	// awaitDeferred waits until the session has passed to receive all messages that it is still converting in the
+	// awaitDeferred waits until the session has delivered to this callee all messages that it is still converting in the
 	// background.
 	awaitDeferred func()
 }
@@ -64,7 +64,7 @@ func newCallee(ctx context.Context, cfg *ServicesConfig, key cluster.ProcedureKe
 	return c
 }
 
-// run keeps the procedure registered until retire is called, and then waits for the open calls to end.
+// run keeps the procedure registered until c.unregister is called, and then waits for the open calls to end.
 func (c *callee) run() {
 	for pauses := newBackoff(maxRegisterPause); c.wanted.Err() == nil; {
 		c.dealer.RegisterInternal(c.key.Match, c.key.URI, c.spec.Load().invoke, maxOpenCalls)
@@ -141,7 +141,7 @@ func (c *callee) invoke(m *wamp.Message) error {
 // reply passes the result or error of an invocation to the dealer.
 func (c *callee) reply(invocation wamp.ID, a answer) {
 	if c.ctx.Err() != nil {
-		return // Leave reports the call as lost, so that an idempotent call is retried
+		return // the end of the session reports the call as lost, so that an idempotent call is retried
 	}
 	c.reader.Lock()
 	defer c.reader.Unlock()

@@ -38,7 +38,7 @@ const (
 // hosts' addresses.
 type Client struct {
 	agent   string
-	guard   guard // copied for each transport
+	guard   guard // enforces spec.egress; copied for each http.Transport
 	current atomic.Pointer[http.Client]
 }
 

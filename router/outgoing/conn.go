@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// conn implements session.Conn for the built-in callee of an HTTP service. It passes each message from the dealer to
-// receive.
+// conn implements session.Conn for the built-in callee of an HTTP service. It passes each message from the dealer to a
+// callback.
 type conn struct {
 	receive func(*wamp.Message) error
 	info    transport.Info

@@ -193,8 +193,9 @@ func textsOf(value wamp.Value) (map[string][]string, error) {
 	return all, nil
 }
 
-// resolveBelow resolves reference against the URL declared, as a browser does, and adds params to the query. The result must
-// have the same origin as declared, and lie at or below its path. The query parameters of declared cannot be overridden.
+// resolveBelow resolves a URL reference against the procedure's declared URL, as a browser does, and adds params to the
+// query. The result must have the same origin as the declared URL, and lie at or below its path. The declared query
+// parameters cannot be overridden.
 func resolveBelow(declared, reference string, params url.Values) (string, error) {
 	base, err := url.Parse(declared)
 	if err != nil {
@@ -224,8 +225,8 @@ func resolveBelow(declared, reference string, params url.Values) (string, error)
 	return u.String(), nil
 }
 
-// restoreBare removes from the query encoded the "=" that package url adds to a parameter without a value, as in ?wsdl.
-// written is the original query. If a name occurs there several times, its last occurrence decides.
+// restoreValuelessParams removes from an encoded query the "=" that package url adds to a parameter without a value, as in
+// ?wsdl. The second argument is the original query. If a name occurs there several times, its last occurrence decides.
 func restoreBare(encoded, written string) string {
 	bare := map[string]bool{}
 	for parameter := range strings.SplitSeq(written, "&") {
@@ -243,8 +244,8 @@ func restoreBare(encoded, written string) string {
 	return strings.Join(parameters, "&")
 }
 
-// encodeWithDeclared encodes query together with the raw query declared, whose parameters override any of the same name.
-// Declared parameters that package url cannot parse, such as a=1;2, are kept verbatim.
+// encodeWithDeclared encodes query together with the raw query of the procedure's declared URL, whose parameters override
+// any of the same name. Declared parameters that package url cannot parse, such as a=1;2, are kept verbatim.
 func encodeWithDeclared(query url.Values, declared string) string {
 	var verbatim string
 	for parameter := range strings.SplitSeq(declared, "&") {

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Plan holds the webhooks and HTTP services that a set of documents declares, with their Secret references resolved.
+// Plan holds the webhooks and HTTP services that the router's manifests declare, with their Secret references resolved.
 type Plan struct {
 	// Problems holds a message for each webhook or HTTP service that cannot send requests.
 	Problems []string

@@ -39,7 +39,7 @@ type webhook struct {
 	changed chan struct{} // closed and replaced to end the pauses between attempts
 }
 
-// event is a queued event.
+// event is a published event that waits in a webhook's queue for delivery.
 type event struct {
 	message
 	publication wamp.ID

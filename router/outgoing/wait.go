@@ -15,7 +15,7 @@ const (
 	pollEvery = 5 * time.Millisecond
 )
 
-// newBackoff returns an exponential backoff that doubles up to longest, with 25 % jitter.
+// newBackoff returns an exponential backoff that doubles up to the given maximum, with 25 % jitter.
 func newBackoff(longest time.Duration) *backoff.ExponentialBackOff {
 	return &backoff.ExponentialBackOff{InitialInterval: firstPause, RandomizationFactor: 0.25, Multiplier: 2, MaxInterval: longest}
 }

@@ -32,7 +32,7 @@ type Webhooks struct {
 	closed  bool
 }
 
-// NewWebhooks returns a Webhooks without any webhook. Queued events are charged to the budget memory.
+// NewWebhooks returns a Webhooks without any webhook. Queued events are charged to the given memory budget.
 func NewWebhooks(client *Client, memory *budget.Budget, log *slog.Logger) *Webhooks {
 	return &Webhooks{client: client, memory: memory, log: log, all: map[webhookKey]*webhook{}}
 }

@@ -74,8 +74,8 @@ func (p *Index[V]) Remove(match wamp.Match, uri string) {
 	p.changes.Add(1)
 }
 
-// countLength adjusts the number of prefixes that are bytes long, and updates p.lengths. Copying that slice is cheap,
-// because n distinct lengths require prefixes of n²/2 bytes in total.
+// countLength adjusts the number of prefixes of the given length in bytes, and updates p.lengths. Copying that slice is
+// cheap, because n distinct lengths require prefixes of n²/2 bytes in total.
 func (p *Index[V]) countLength(bytes, by int) {
 	if p.byLength == nil {
 		p.byLength = map[int]int{}
@@ -185,7 +185,8 @@ func (p *Index[V]) eachWildcard(uri string, f func(V)) {
 	}
 }
 
-// wildcard returns the value of the pattern that has the shape s and matches uri, or nil. key is a scratch buffer.
+// wildcard returns the value of the wildcard pattern that matches uri and has its literal components at the positions in s,
+// or nil. key is a scratch buffer.
 func (p *Index[V]) wildcard(s *shape, key []byte, uri string) any {
 	if pattern, ok := s.patternFor(key, uri); ok {
 		v, _ := p.wildcards.Load(pattern)

@@ -11,32 +11,33 @@ import (
 // pattern of each shape can match a URI: the URI with the other components emptied. So a lookup takes one map access for
 // each shape, however many patterns there are.
 type shape struct {
-	// named is a bitmap of the pattern's literal components. It starts at the highest bit of the first byte, and has no
-	// trailing zero bytes. So of two shapes, the greater string has a literal in the first component in which they differ.
+	// literalMask is a bitmap of the pattern's literal components. It starts at the highest bit of the first byte, and has
+	// no trailing zero bytes. So of two masks, the greater string has a literal in the first component in which they differ.
 	named string
-	// patterns is the number of patterns of this shape; guarded by the lock of the index.
+	// patterns is the number of patterns that have their wildcards at these positions. Index.mu guards it.
 	patterns int
 }
 
-// shapeGroup holds the shapes of all wildcard patterns that have the same number of components.
+// shapeGroup holds the shapes (the positions of the wildcards) of all patterns that have the same number of components.
 type shapeGroup struct {
 	components int
-	byNamed    map[string]*shape // maps shape.named to each shape in list; guarded by Index.mu
+	byNamed    map[string]*shape // indexes list by the bitmap of literal components; guarded by Index.mu
 	unused     int               // number of shapes in list without patterns; guarded by Index.mu
 	// list holds the shapes, and is read without a lock. Elements within its length never change. New shapes are appended,
 	// and the list is compacted into a copy only when half of its shapes have no patterns.
 	list atomic.Pointer[[]*shape]
 }
 
-// shapes holds the shapes of all wildcard patterns, grouped and sorted by their number of components. The slice is replaced,
-// and never modified. It is short: n different numbers of components require patterns of n²/2 bytes.
+// shapes holds the distinct shapes (the positions of the wildcards) of all patterns, grouped and sorted by their number of
+// components. The slice is replaced, and never modified. It is short: n different numbers of components require patterns of
+// n²/2 bytes.
 type shapes struct {
 	all atomic.Pointer[[]*shapeGroup]
 }
 
 func byComponents(s *shapeGroup, components int) int { return s.components - components }
 
-// of returns the shapes of the patterns that have as many components as uri.
+// forURI returns the shapes (the positions of the wildcards) of the patterns that have as many components as uri.
 func (s *shapes) of(uri string) []*shape {
 	all := load(&s.all)
 	if len(all) == 0 {
@@ -49,7 +50,8 @@ func (s *shapes) of(uri string) []*shape {
 	return load(&all[at].list)
 }
 
-// add counts a wildcard pattern, and adds its shape if that is new. Called with Index.mu held.
+// add counts a pattern under its shape (the positions of its wildcards), and adds the shape if it is new. Called with
+// Index.mu held.
 func (s *shapes) add(pattern string) {
 	named, components := shapeOf(pattern)
 	all := load(&s.all)
@@ -71,7 +73,8 @@ func (s *shapes) add(pattern string) {
 	in.list.Store(&list)
 }
 
-// remove reverts add for a wildcard pattern. Called with Index.mu held.
+// remove decrements the number of patterns that have their wildcards at the same positions as pattern. Called with Index.mu
+// held.
 func (s *shapes) remove(pattern string) {
 	named, components := shapeOf(pattern)
 	all := load(&s.all)
@@ -99,7 +102,7 @@ func (s *shapes) remove(pattern string) {
 	}
 }
 
-// shapeOf returns the bitmap of a pattern's literal components (see shape.named), and its total number of components.
+// shapeOf returns the bitmap of a pattern's literal components, and its total number of components.
 func shapeOf(pattern string) (named string, components int) {
 	components = strings.Count(pattern, ".") + 1
 	var buf [16]byte // avoids an allocation for up to 128 components
@@ -129,8 +132,8 @@ func bufferFor(buf []byte, uri string) []byte {
 	return buf
 }
 
-// patternFor returns the only pattern of this shape that can match uri, or false if there is none. The result aliases buf,
-// and is valid until buf is reused.
+// patternFor empties the components of uri at this shape's wildcard positions, which yields the only such pattern that can
+// match uri. It returns false if there is none. The result aliases buf, and is valid until buf is reused.
 func (s *shape) patternFor(buf []byte, uri string) (pattern string, ok bool) {
 	for at := 0; ; at++ {
 		end := strings.IndexByte(uri, '.')

@@ -31,7 +31,8 @@ type pendingConn struct {
 	originRefused atomic.Bool // the request's Origin header was refused
 
 	// trusted is true if the connection comes from Config.TrustedProxies. Between requests, such a connection is not counted
-	// toward MaxPerAddress. Only the goroutine that serves its requests uses remote, from and proxy.
+	// toward MaxPerAddress. Only the goroutine that serves its requests accesses its address fields (remote, network,
+	// proxy).
 	trusted bool
 	// proxy is the address of the trusted proxy while remote is taken from X-Forwarded-For, and otherwise nil.
 	proxy net.Addr

@@ -17,7 +17,7 @@ import (
 // guaranteedBacklog is how many bytes may be queued for a peer even when the memory budget is used up.
 const guaranteedBacklog = 32 << 10
 
-// usedUp reports whether there is no memory for another piece of an outbound buffer.
+// budgetExhausted reports whether the memory budget is too low for another chunk of an outbound buffer.
 func usedUp(memory *budget.Budget) bool {
 	limit := memory.Limit()
 	return limit > 0 && memory.Used()+writeChunk > limit
@@ -57,8 +57,8 @@ func (p *conn) releasePiece(piece *backlog.Piece) {
 	piece.Return()
 }
 
-// mayQueue reports whether n more bytes may be queued for the peer, which already has queued bytes waiting. Called with
-// out.mu held.
+// mayQueue reports whether n more bytes may be queued for the peer, given the current size of its queue in bytes. Called
+// with out.mu held.
 func (p *conn) mayQueue(queued, n int64) bool {
 	overBudget := p.out.overBudget
 	p.out.overBudget = false
@@ -99,8 +99,8 @@ func (w *watcher) excess() int64 {
 	return w.backlogs.Load() - w.memory.Limit()/4
 }
 
-// shedAfter is how long a peer must have read nothing before shed may disconnect it. A peer that is reading makes some
-// progress within this time.
+// stalledReaderGrace is how long a peer must have read nothing before it may be disconnected to free the memory of its
+// outbound queue. A peer that is reading makes some progress within this time.
 const shedAfter = 50 * time.Millisecond
 
 // shed disconnects peers that read nothing, starting with the largest outbound queue, until all queues together are within

@@ -19,7 +19,8 @@ import (
 // Conn is a connection that carries WAMP messages over any transport. All methods except ReadMessage may be called from any
 // goroutine.
 type Conn interface {
-	// Flush writes messages that were left to the reading goroutine (see Via.Soon), without waiting for that goroutine.
+	// Flush writes the queued messages whose write was postponed for batching, without waiting for the reading goroutine
+	// that would otherwise write them.
 	backlog.Flusher
 
 	// Format is the serialization that the handshake agreed on.
@@ -90,17 +91,17 @@ type Conn interface {
 }
 
 // conn implements Conn for all transports. Its reading side (inbound.go) belongs to the goroutine that calls ReadMessage,
-// and its writing side (outbound.go) is guarded by out.mu. The watcher's periodic checks use the atomic fields.
+// and its writing side (outbound.go) is guarded by out.mu. The periodic checks for timeouts use the atomic fields.
 type conn struct {
-	// Sending a message reads the fields from here to out. They are adjacent to save cache misses: for an event with
-	// thousands of subscribers, none of the connections is in the CPU cache.
+	// Sending a message reads the following fields, up to and including conn.out. They are adjacent to save cache misses:
+	// for an event with thousands of subscribers, none of the connections is in the CPU cache.
 	kind    Kind
 	format  wamp.Format
 	closing atomic.Bool // set once, with out.mu held
 	framing framing
 	packing *packing
 	cfg     *Config
-	watch   atomic.Pointer[liveness.Watch] // nil unless the peer is a callee; see liveness.go
+	watch   atomic.Pointer[liveness.Watch] // detects an unresponsive callee; nil unless the peer is a callee
 	out     outbound
 
 	nc      net.Conn    // a *tls.Conn under TLS
@@ -116,7 +117,7 @@ type conn struct {
 	watcher *watcher
 
 	in  inbound
-	via backlog.Via // belongs to the reading goroutine
+	via backlog.Via // batches the reading goroutine's writes; only that goroutine uses it
 
 	readEvidence readEvidence // evidence of how far the peer has read; see progress.go
 
@@ -133,7 +134,7 @@ type conn struct {
 	// handling is true while the reading goroutine handles messages. It will then write deferred output before it waits; see
 	// deferWrite.
 	handling atomic.Bool
-	deferred atomic.Bool // true if output may have been left to the reading goroutine
+	deferred atomic.Bool // true if queued output may be waiting for the reading goroutine to write it
 
 	// These fields track the memory of received messages (memory.go). The reading goroutine sets them.
 	inputMemory atomic.Int64                       // bytes of input buffers charged to the budget
@@ -272,7 +273,7 @@ func (p *conn) lastMessage(why error) *wamp.Message {
 	return nil
 }
 
-// failed returns the reason why this side has dropped or closed the connection. If it has done neither, failed returns
+// closeReasonOr returns the reason why this side has dropped or closed the connection. If it has done neither, it returns
 // fallback.
 func (p *conn) failed(fallback error) error {
 	if err := p.failure.Load(); err != nil {

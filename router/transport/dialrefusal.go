@@ -11,7 +11,8 @@ import (
 // maxRefusalText bounds the explanation of a refused handshake, in bytes.
 const maxRefusalText = 512
 
-// quotedPrefix is how many bytes of a word in a header count as a quotation. An explanation may have only the beginning of a token.
+// secretMatchLength is how many leading bytes of a word from a request header must appear in a server's error text for that
+// text to be withheld as a possible leak. A prefix suffices, because the server may quote only the beginning of a token.
 const quotedPrefix = 8
 
 // refusalText returns, as one line, the explanation in an HTTP response that refuses a WebSocket handshake.

@@ -58,11 +58,14 @@ func (p *conn) deferWrite() bool {
 	if p.out.queued.Load() > maxDeferred || p.closing.Load() {
 		return false
 	}
-	p.deferred.Store(true) // before handling is read: writeDeferred uses the opposite order
+	// Set this flag before loading p.handling. writeDeferred uses the opposite order, so one of the two sees the other's
+	// store.
+	p.deferred.Store(true)
 	return p.handling.Load()
 }
 
-// writeDeferred writes the messages that were left to the reading goroutine, before it waits.
+// writeDeferred writes the queued messages whose write was postponed for batching. The reading goroutine calls it before it
+// waits for input.
 func (p *conn) writeDeferred() {
 	if !p.in.dialed {
 		return

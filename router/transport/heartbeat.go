@@ -24,7 +24,7 @@ func (h *heartbeat) noteInput() {
 	}
 }
 
-// noteControl records a ping or a pong. more is whether further bytes have arrived behind it.
+// noteControl records that a ping or a pong was received. The argument more is true if further bytes have arrived behind it.
 func (h *heartbeat) noteControl(kind frameKind, more bool) {
 	if kind == framePing {
 		h.wanted.Store(true)

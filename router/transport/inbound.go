@@ -38,7 +38,7 @@ type inbound struct {
 	messages           int          // messages read but not yet added to Stats
 	err                error        // the first error, which is returned from then on
 	limiter            *rateLimiter // nil without a message rate limit
-	frames             int          // frames handled since the last read or loop step; see framesAtOnce
+	frames             int          // frames handled since the last read or pass of the event loop; see framesBeforeYield
 	begun              bool         // the last ReadMessage was interrupted, and the next one continues it
 	maxUncharged       int          // buffers up to this size are not charged to the memory budget
 	bytesSinceProgress int          // bytes of a large message received since its progress was last recorded
@@ -175,7 +175,7 @@ func (p *conn) readMessage() ([]byte, error) {
 // noteControl records a ping or a pong.
 func (p *conn) noteControl(kind frameKind) {
 	p.heartbeat.noteControl(kind, p.in.w > p.in.r)
-	if !p.in.open { // fill took this frame for the start of a large message, which would then seem stalled
+	if !p.in.open { // the read took this control frame for the start of a large message, which would then seem stalled
 		p.progressAt.Store(0)
 	}
 }
@@ -236,10 +236,9 @@ func (p *conn) readFrame() ([]byte, error) {
 	}
 }
 
-// framesAtOnce is how many frames of one read are handled before the goroutine yields the
-// processor. Clients that wait for answers rarely send that many at once. Clients that send
-// continuously would otherwise keep the processor until the scheduler preempts them after ten
-// milliseconds. It also bounds a step in an event loop.
+// framesBeforeYield is how many frames of one read are handled before the goroutine yields the processor. Clients that wait
+// for answers rarely send that many at once. Clients that send continuously would otherwise keep the processor until the
+// scheduler preempts them after ten milliseconds. An event loop moves on to its next connection after the same number.
 const framesAtOnce = 64
 
 // bytesPerCountedFrame makes a reader of large frames yield the processor sooner: this many bytes of payload count as one
@@ -269,7 +268,9 @@ func (p *conn) countFrame(length int) error {
 // is not known yet.
 func (p *conn) fill(total int) error {
 	in := &p.in
-	if p.loop == nil && (!in.dialed || !p.sock.Direct()) { // otherwise loopReader.Step or Socket.BeforeWait does this
+	// Reset the frame count and write postponed output before a read that may block. In the other cases, loopReader.Step or
+	// Socket.BeforeWait does so.
+	if p.loop == nil && (!in.dialed || !p.sock.Direct()) {
 		in.frames = 0
 		p.writeDeferred()
 	}
@@ -380,8 +381,8 @@ func (in *inbound) move(size int) {
 	in.buf, in.r, in.w = bufcopy.Resize(in.buf[in.r:in.w], size), 0, in.w-in.r
 }
 
-// compact moves the data to the start of the buffer when the rest of a frame of total bytes needs
-// the space.
+// compact moves the unparsed data to the start of the buffer if the rest of the current frame needs the space. total is the
+// frame's size in bytes.
 func (in *inbound) compact(total int) {
 	if in.r == in.w || in.r > 0 && (in.w == len(in.buf) || in.r+total > len(in.buf)) {
 		in.w = copy(in.buf, in.buf[in.r:in.w])
@@ -389,7 +390,7 @@ func (in *inbound) compact(total int) {
 	}
 }
 
-// adapt adjusts in.want, the target size of the read buffer, after a read. A read that filled the buffer increases it, many
+// adaptBufferSize adjusts the target size of the read buffer after a read. A read that filled the buffer increases it, many
 // small reads decrease it, and a long wait resets it to the minimum.
 func (in *inbound) adapt(waited time.Duration) {
 	switch {

@@ -111,8 +111,8 @@ func (p *conn) awaitMemory(room *budget.Room) error {
 	return nil
 }
 
-// progress records the arrival of n more bytes of a large message. A slow trickle is not progress: an eighth of the
-// message's memory must arrive within the time that dropStalled allows.
+// recordInputProgress records the arrival of n more bytes of a large message. A slow trickle is not progress: unless an
+// eighth of the message's memory arrives within HandshakeTimeout, the message is considered stalled.
 func (p *conn) progress(n int) {
 	if p.in.bytesSinceProgress += n; p.progressAt.Load() == 0 || p.in.bytesSinceProgress >= int(p.inputMemory.Load()/8) {
 		p.in.bytesSinceProgress = 0
@@ -192,8 +192,8 @@ func (p *conn) setInputLimits(most *sizeLimit, free int) {
 }
 
 // Connections whose large messages each hold a part of the memory could wait for each other forever. So one connection is
-// favored: it gets the memory that it needs, even beyond the limit, until its message has been handled. Then the waiting
-// connection that holds the most memory is favored.
+// exempt from the budget: it gets the memory that it needs, even beyond the limit, until its message has been handled. Then
+// the exemption passes to the waiting connection that holds the most memory.
 
 // unfavor ends p's permission to exceed the memory budget, if p has it, and passes the permission to a waiting connection.
 func (w *watcher) unfavor(p *conn) {
@@ -249,8 +249,8 @@ func (p *conn) dropForMemory() {
 	p.fail(ErrNoMemory)
 }
 
-// idle reports whether the read buffer should be freed after the peer has been silent for since nanoseconds. A buffer that
-// is charged to the memory budget is freed sooner.
+// shouldFreeBuffer reports whether the read buffer should be freed, given how many nanoseconds the peer has been silent. A
+// buffer that is charged to the memory budget is freed sooner.
 func (p *conn) idle(since int64) bool {
 	return since >= int64(quietPeriod) || p.inputMemory.Load() > 0 && (since >= int64(quietPeriod/5) || p.watcher.memoryAwaited())
 }
@@ -267,8 +267,8 @@ func (p *conn) reclaim() {
 	}
 }
 
-// reclaimed runs on the reading goroutine after reclaim or Wake has interrupted its read. It clears the read deadline, and
-// lets the read buffer shrink.
+// afterReadInterrupt runs on the reading goroutine after another goroutine has interrupted its read, to wake it or to free
+// its buffer. It clears the read deadline, and lets the read buffer shrink.
 func (p *conn) reclaimed() {
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()

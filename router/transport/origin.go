@@ -17,7 +17,7 @@ import (
 // By default, Crossbar.io accepts every origin, and nexus only the request's own host and port.
 // This router accepts the own host on any port, so that a page from the same machine works.
 
-// allows reports whether the entry allowed, which may have a wildcard for subdomains, matches the origin o.
+// originMatches reports whether an entry of the allowed origins, which may have a wildcard for subdomains, matches o.
 func allows(allowed string, o weborigin.Origin) bool {
 	a, below, ok := weborigin.ParseAllowed(allowed)
 	switch {

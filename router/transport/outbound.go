@@ -77,8 +77,8 @@ func (p *conn) begin(n int) (start, head int, err error) {
 	return start, head, nil
 }
 
-// finish completes the frame that begin started, or removes it, and releases mu. The header's size
-// was estimated from the size of the message; the payload is moved only when that was wrong.
+// finishFrame completes the frame that beginFrame started, or removes it after an error, and releases out.mu. The header's
+// size was estimated from the size of the message; the payload is moved only if that estimate was wrong.
 func (p *conn) finish(via *backlog.Via, kind frameKind, start, head int, err error) error {
 	if err != nil {
 		p.out.mu.Unlock()
@@ -103,8 +103,8 @@ func (p *conn) finish(via *backlog.Via, kind frameKind, start, head int, err err
 	return nil
 }
 
-// fitHeader adjusts the space for the header of the last frame in the buffer, which begins at start
-// and has head bytes, to its n bytes of payload. It returns the new size. Called with mu held.
+// fitHeader resizes the space reserved for the header of the buffer's last frame to suit a payload of n bytes, and returns
+// the new header size. start is the frame's offset, and head the size reserved so far. Called with out.mu held.
 func (p *conn) fitHeader(start, head, n int) int {
 	h := p.framing.headerSize(n)
 	if h == head {
@@ -118,8 +118,9 @@ func (p *conn) fitHeader(start, head, n int) int {
 	return h
 }
 
-// wakeAndUnlock adds n to the queued bytes, arranges for the queue to be written, and releases out.mu. If via is not nil, it
-// leaves the write to via's next flush; otherwise it wakes or starts the writer goroutine.
+// wakeAndUnlock adds n to the queued bytes, arranges for the queue to be written, and releases out.mu. If the sending
+// goroutine batches its writes (via is not nil), the write waits for its next flush. Otherwise the writer goroutine is woken
+// or started.
 func (p *conn) wakeAndUnlock(via *backlog.Via, n int) {
 	p.out.queued.Add(int64(n))
 	p.watch.Load().Wake()
@@ -187,12 +188,13 @@ func (p *conn) pong(payload []byte) {
 
 // These constants limit the rate of pongs while a connection's outbound queue is full.
 const (
-	// pongEvery is the average interval between two pongs to a full connection.
+	// pongInterval is the average time between two pongs to a peer whose outbound queue is full.
 	pongEvery = 100 * time.Millisecond
-	// pongBurst is how many pongs may be sent to a full connection at once. Pings arrive together after the network or the
-	// router has stalled.
+	// pongBurst is how many pongs may be sent at once to a peer whose outbound queue is full. Pings arrive together after
+	// the network or the router has stalled.
 	pongBurst = 64
-	// largestPong is the largest payload of a pong to a full connection. It is WebSocket's limit for control frames.
+	// largestPong is the largest payload of a pong to a peer whose outbound queue is full. It is WebSocket's limit for
+	// control frames.
 	largestPong = 125
 )
 
@@ -217,8 +219,9 @@ func (p *conn) Full() bool {
 	return queued > int64(p.cfg.SoftLimit) || queued > guaranteedBacklog && usedUp(p.cfg.Memory)
 }
 
-// FarBehind reports whether so much output is queued that even senders that are throttled only as a last resort must slow
-// down. The threshold is (HardLimit-MaxMessage)/4 while at least half of the router's memory is free.
+// FarBehind reports whether the outbound queue is so long that even senders that are throttled only as a last resort must
+// slow down. That is the case if the queue is Full, and either exceeds (HardLimit-MaxMessage)/4 or more than half of the
+// router's memory is in use.
 func (p *conn) FarBehind() bool {
 	if !p.Full() {
 		return false
@@ -260,7 +263,7 @@ func (p *conn) WaitRoom(ctx context.Context) error {
 	}
 }
 
-// release wakes the callers of WaitRoom. Called with mu held.
+// wakeWaiters wakes the goroutines that wait for space in the outbound queue. Called with mu held.
 func (o *outbound) release() {
 	if o.room != nil {
 		close(o.room)
@@ -284,8 +287,8 @@ func (p *conn) CloseWith(code CloseCode, reason string) {
 	p.close(code, reason, last, p.cfg.CloseTimeout)
 }
 
-// close begins a graceful close. It queues a WebSocket close frame, or else the message last if that is not nil. within is
-// the time that the peer has to read the remaining output. Called with out.mu held, which it releases.
+// close begins a graceful close. It queues a WebSocket close frame or, on other transports, the given last message if that
+// is not nil. The peer has the given duration to read the remaining output. Called with out.mu held, which it releases.
 func (p *conn) close(code CloseCode, reason string, last *wamp.Message, within time.Duration) {
 	if p.closing.Load() {
 		p.out.mu.Unlock()

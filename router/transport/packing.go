@@ -67,7 +67,8 @@ func (p *conn) nextOfBatch(b []byte) (message []byte, err error) {
 	return message, nil
 }
 
-// sendPacked sends a message on a connection with batching or compression. It sends m, or the bytes in encoded if m is nil.
+// sendPacked sends a message on a connection with batching or compression. It sends m or, if m is nil, the already encoded
+// bytes.
 func (p *conn) sendPacked(via *backlog.Via, m *wamp.Message, encoded []byte) error {
 	if p.packing.deflate != nil {
 		return p.sendDeflated(via, m, encoded)

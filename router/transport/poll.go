@@ -27,11 +27,11 @@ type poll struct {
 
 	mu       sync.Mutex
 	current  *receiveRequest // the latest receive request, while it waits
-	reading  sync.Mutex      // held by the request that receives; guards unsent
+	reading  sync.Mutex      // held by the HTTP request that receives messages; guards p.unsent
 	unsent   []byte          // frames read from httpEnd but not yet sent in a response; the last may be incomplete
-	reserved int             // bytes charged to the memory budget for unsent; guarded by reading
+	reserved int             // bytes charged to the memory budget for p.unsent; guarded by p.reading
 	ended    bool            // true once the session has ended, so the idle timer stays stopped
-	fetched  chan struct{}   // signals that unsent is empty; has capacity 1
+	fetched  chan struct{}   // signals that the client has fetched all buffered frames; has capacity 1
 }
 
 // receiveRequest is a long-poll request that waits for messages. done is closed when a newer request replaces it.
@@ -118,9 +118,9 @@ func (p *poll) refuse(size int) {
 	_, _ = p.httpEnd.Write(binary.BigEndian.AppendUint32(nil, uint32(size)))
 }
 
-// receive waits for messages and calls answer with one message, or with all available ones in a
-// batch. It returns os.ErrDeadlineExceeded when none arrives within wait or before ctx ends, or
-// when a later request replaces this one.
+// receive waits for messages, and passes to the callback either one message or, with batching, all available ones. It
+// returns os.ErrDeadlineExceeded if none arrives within the given duration or before ctx ends, or if a later request
+// replaces this one.
 func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]byte) error) error {
 	me := &receiveRequest{done: make(chan struct{})}
 	p.mu.Lock()
@@ -212,7 +212,7 @@ func (p *poll) answer(whole int, answer func([]byte) error) error {
 }
 
 // grow enlarges the buffer p.unsent. It does not wait for memory, because the same bytes were already charged while they
-// were in the connection's outbound queue. Called with reading held.
+// were in the connection's outbound queue. Called with the mutex p.reading held.
 func (p *poll) grow(size int) {
 	grown := make([]byte, len(p.unsent), size)
 	copy(grown, p.unsent)
@@ -223,7 +223,7 @@ func (p *poll) grow(size int) {
 	}
 }
 
-// drop frees the buffer p.unsent. Called with reading held.
+// drop frees the buffer p.unsent. Called with the mutex p.reading held.
 func (p *poll) drop() {
 	p.conn.cfg.Memory.Give(p.reserved)
 	p.unsent, p.reserved = nil, 0

@@ -14,9 +14,9 @@ import (
 // these bytes. So a peer's deadline is extended by the time that the slowest tolerated reader would need for the accepted
 // bytes. Only after that is the peer treated as stalled or silent.
 //
-// Two rules keep this extension short for a peer that hangs. A peer with much output gets a marked ping (see markedPing)
-// once per KeepAlive, whose pong proves that all earlier output was read. And the extension of a callee with unread
-// invocations is cut short whenever the callee sends something, because callers are waiting.
+// Two rules keep the extension of the deadline short for a peer that hangs. A peer with much output gets a ping with a
+// special payload once per KeepAlive, whose pong proves that all earlier output was read. And the extension of a callee with
+// unread invocations is cut short whenever the callee sends something, because callers are waiting.
 
 const (
 	// slowestRead is how many bytes the slowest tolerated peer reads in one WriteTimeout: 8 KiB/s by default.
@@ -30,25 +30,26 @@ const (
 	markedPing = "read"
 )
 
-// timeToRead returns how many nanoseconds the slowest tolerated peer needs to read bytes, which is capped at maxUnread.
+// timeToRead returns how many nanoseconds a peer needs to read the given number of bytes at the lowest tolerated rate. The
+// number is capped at maxUnread.
 func (c *Config) timeToRead(bytes int64) int64 {
 	return int64(float64(min(bytes, maxUnread)) / slowestRead * float64(c.WriteTimeout))
 }
 
-// readDeadline extends the deadline before by the time that the slowest tolerated peer needs to read bytes. The result is at
-// most the time for maxUnread after now.
+// readDeadline extends an earlier deadline (before) by the time that a peer needs to read the given number of bytes at the
+// lowest tolerated rate. The result is never further from now than the time to read maxUnread bytes.
 func (c *Config) readDeadline(before, now, bytes int64) int64 {
 	return min(max(before, now)+c.timeToRead(bytes), now+c.timeToRead(maxUnread))
 }
 
-// readEvidence holds the observations from which the watcher estimates how far the peer has read. The connection's
-// goroutines record them.
+// peerReadSignals holds the observations from which the periodic check of a connection estimates how much of its output the
+// peer has read. The connection's goroutines record them.
 type readEvidence struct {
 	written  atomic.Uint32 // total bytes that the socket has accepted; wraps around
-	sampled  uint32        // the value of written at the last check; belongs to the watcher
+	sampled  uint32        // the total of written bytes at the last periodic check; only that check uses it
 	invoked  atomic.Bool   // an INVOCATION was queued that may be unread
 	answered atomic.Bool   // the peer has answered the ping that measures how far it has read
-	progress *progress     // nil while the peer has little to read; belongs to the watcher
+	progress *progress     // nil while the peer has little to read; only the periodic check uses it
 
 	// roundTrips counts the pending checks (BeginRoundTrip) that the peer has read all earlier output. Each ends with a
 	// pong.
@@ -61,9 +62,9 @@ type progress struct {
 	acceptedAt int64  // when the peer last accepted bytes
 	readBy     int64  // when the slowest tolerated peer would have read all accepted bytes
 
-	// calleeReadBy is the stricter read deadline for a callee: when the slowest tolerated peer would have read calleeUnread
-	// bytes, plus the bytes accepted since its last input. readSince is conn.readSince at the last check; a change reveals
-	// new input.
+	// calleeReadBy is the deadline by which a callee must have read its output. It is stricter than for other peers, because
+	// callers are waiting: it allows for only maxCalleeUnread bytes, plus those sent since the callee's last input.
+	// readSince is a copy of conn.readSince from the last periodic check; a change reveals new input.
 	calleeReadBy int64
 	readSince    int64
 
@@ -71,11 +72,11 @@ type progress struct {
 	// began.
 	pingedAt int64
 	pingOpen bool
-	// ahead is how many bytes the peer must still accept before it gets the unanswered ping that measures its reading. It
-	// becomes negative as the peer accepts bytes behind that ping.
+	// bytesBeforePing is how many bytes of output the peer must still accept before it gets the pending ping, whose pong
+	// will show how far it has read. It becomes negative as the peer accepts bytes behind that ping.
 	ahead int64
-	// pingReadBy is when the slowest tolerated peer would reach the unanswered ping that measures its reading. Without such
-	// a ping it equals readBy.
+	// pingReadBy is when a peer that reads at the lowest tolerated rate would reach the pending ping in its input. Without a
+	// pending ping it equals readBy.
 	pingReadBy int64
 }
 
@@ -148,7 +149,7 @@ func (g *progress) accept(cfg *Config, now, bytes int64) {
 // confirm shortens the read deadlines after a pong has shown that the peer has read all output up to the ping. Only the
 // bytes behind that ping can still be unread.
 func (g *progress) confirm(cfg *Config, now int64) {
-	behind := max(0, -g.ahead) + writeChunk // ahead may have included the accepted part of a blocked write
+	behind := max(0, -g.ahead) + writeChunk // bytesBeforePing may have included the accepted part of a blocked write
 	g.readBy = min(g.readBy, now+cfg.timeToRead(behind))
 	g.pingReadBy = g.readBy
 	g.pingOpen = false

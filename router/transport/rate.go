@@ -14,7 +14,7 @@ type rateLimiter struct {
 	rate, burst int
 	tokens      int
 	filled      time.Time
-	paused      bool // true if the last call of take found no token
+	paused      bool // true if the last message found the token bucket empty
 
 	policy contract.RatePolicy // nil while no session is open
 	exempt bool
@@ -60,7 +60,8 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 	return 0
 }
 
-// warn notifies the session's RatePolicy of a pause, unless the policy has warned within rateWarningEvery.
+// warn notifies the session's RatePolicy that reading is paused by the message rate limit, unless the policy has warned
+// within rateWarningInterval.
 func (p *rateLimiter) warn() {
 	if p.policy != nil && time.Since(p.warned) >= rateWarningEvery && p.policy.WarnOfRate() {
 		p.warned = time.Now()

@@ -129,7 +129,7 @@ func (s *Server) handshakeTLS(a *pendingConn) error {
 		return nil
 	}
 	nc := a.nc
-	if len(a.early) > 0 || s.loop != nil { // the wrapper also lets adopt replace the connection below TLS
+	if len(a.early) > 0 || s.loop != nil { // the wrapper also lets the event loop replace the connection below TLS
 		nc, a.early = &prefixedConn{Conn: nc, early: a.early}, nil
 	}
 	tc := tls.Server(nc, s.tls)

@@ -6,9 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/eventloop"
 )
 
-// A connection tries to leave the event loop for Go's poller (see eventloop.Conn.BeginSolo) after singleStreak consecutive
-// reads of one message each, or after largeStreak consecutive large messages. Each periodic check of the watcher restarts
-// the count.
+// A connection tries to leave the shared event loop, and to wait in Go's network poller instead, after singleMessageStreak
+// consecutive reads of one message each, or after largeMessageStreak consecutive large messages. Each periodic check of the
+// connections restarts the count.
 const (
 	singleStreak    = 64
 	largeStreak     = 4
@@ -48,7 +48,7 @@ func (l *loopReader) chooseReader(messages int) {
 
 func (l *loopReader) beginSolo() {
 	l.streak = 0
-	if l.server.nearDescriptorLimit() || !l.stream.raw.BeginSolo(l.large) { // BeginSolo needs a second file descriptor
+	if l.server.nearDescriptorLimit() || !l.stream.raw.BeginSolo(l.large) { // waiting in Go's poller needs a second file descriptor
 		return
 	}
 	r := &soloReader{}

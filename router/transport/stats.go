@@ -37,5 +37,7 @@ type Stats struct {
 	// the connections and HTTP requests that failed for that reason: a large message stalled, the peer read its output too
 	// slowly, or a request's body did not fit.
 	MemoryWaits, MemoryRefused atomic.Uint64
-	Starved                    atomic.Uint64 // the part of MemoryRefused in which a large message stalled
+	// Starved counts the connections that were dropped because their large message stalled while memory was short.
+	// MemoryRefused includes them.
+	Starved atomic.Uint64
 }

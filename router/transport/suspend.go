@@ -39,13 +39,13 @@ type loopReader struct {
 
 	// These fields belong to the reading goroutine.
 	resume   func()
-	suspends bool           // ReadOrSuspend is running
+	suspends bool           // true during ReadOrSuspend, when a read may return ErrSuspended instead of blocking
 	next     eventloop.Next // when to resume; eventloop.Never unless reading is suspended
 
 	// These fields decide when the connection leaves the loop for Go's poller; see solo.go.
 	large       bool // true if streak counts consecutive large messages, not single-message reads
 	streak      uint8
-	streakSince int64       // watcher.now() when the streak began
+	streakSince int64       // watcher.now() when the current series of large messages or single-message reads began
 	solo        *soloReader // non-nil while the connection waits in Go's poller
 }
 

@@ -48,7 +48,7 @@ func (p *conn) write() {
 		for i := range pieces {
 			switch b := pieces[i].Bytes(); {
 			case err != nil:
-			case i > 0 && p.failure.Load() != failed: // skip the rest, because fail has queued a final message
+			case i > 0 && p.failure.Load() != failed: // skip the rest: the connection was just dropped, and a final message is queued
 				p.out.queued.Add(int64(-len(b)))
 			default:
 				err = p.writeAll(b)
@@ -166,12 +166,12 @@ func (p *conn) end(err error) {
 }
 
 const (
-	drainFast  = 64 << 10 // bytes that drain reads without pauses
+	drainFast  = 64 << 10 // bytes of a closing connection's input that are discarded without pauses
 	drainPause = 20 * time.Millisecond
 )
 
-// drain discards input until the peer closes the connection, for at most linger. A peer that is still sending a large
-// message is read slowly, so that many such peers do not load the router.
+// drain discards input until the peer closes the connection or the linger timeout expires. A peer that is still sending a
+// large message is read slowly, so that many such peers do not load the router.
 func drain(nc net.Conn) {
 	if nc.SetReadDeadline(time.Now().Add(linger)) != nil {
 		return

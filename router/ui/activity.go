@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// turnsEvery is the polling interval while a page shows a round-robin rotation. fastRotationEvery replaces it if a
-	// rotation makes more than fastRotationRate turns a second, because single turns are then too fast to see. Both are
-	// multiplied by a quarter of the number of routers, rounded up.
+	// rotationPollInterval is how often routers are polled while a page animates which callee of a round-robin procedure
+	// gets each call. fastRotationPollInterval replaces it above fastRotationRate calls a second, because single calls are
+	// then too fast to see. Both intervals are multiplied by a quarter of the number of routers, rounded up.
 	turnsEvery        = 100 * time.Millisecond
 	fastRotationEvery = 200 * time.Millisecond
 	fastRotationRate  = 20
@@ -30,7 +30,7 @@ type activity struct {
 	unsupported bool // true if the router's version lacks GET /v1/activity
 }
 
-// rotation is the state of a procedure's round-robin rotation, as reported by the router that owns the procedure.
+// rotation is the state of a procedure's round-robin rotation, as reported by the router that chooses its callees.
 type rotation struct {
 	v1alpha1.RouterRotation
 	owner string
@@ -84,8 +84,8 @@ func (p *peer) poll(ctx context.Context) {
 	}
 }
 
-// nextPoll returns the pause between polls of p, and the registrations whose rotations are visible on a page. The pause is
-// zero if p should not be polled, because no page is visible or p is not connected.
+// nextPoll returns the pause between polls of router p, and the registrations whose round-robin rotations are visible on a
+// browser page. The pause is zero if p should not be polled, because no page is visible or p is not connected.
 func (h *hub) nextPoll(p *peer) (pause time.Duration, registrations []uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -21,7 +21,8 @@ type groupView struct {
 	Hint   string `json:"hint,omitempty"`
 }
 
-// readEnded fetches the router's failed calls, from which the page's notices are derived. Routers before 0.6.0 report none.
+// readFailedCalls fetches the router's recently failed calls, from which the page derives its informational messages.
+// Routers before 0.6.0 report none.
 func (p *peer) readEnded(ctx context.Context) {
 	got, err := fetch[view.EndedCalls](ctx, p, "/v1/ended")
 	h := p.hub

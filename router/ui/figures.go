@@ -70,8 +70,8 @@ type procedureFigures struct {
 	callFigures
 	// Known is true if there are enough samples to compute rates. Otherwise only Running and Waiting are valid.
 	Known bool `json:"known"`
-	// LoadUnknown is true if Running and Waiting are unavailable, because routers count them only for the WampService
-	// pattern that matches the procedure.
+	// LoadUnknown is true if the numbers of running and waiting calls are unavailable. That happens if a WampService
+	// declares the procedure through a URI pattern, because routers count these calls only for the whole pattern.
 	LoadUnknown bool `json:"loadUnknown,omitempty"`
 	// Callees holds the statistics of each callee. It is set only for a procedure's detail view.
 	Callees []calleeFigures `json:"callees,omitempty"`
@@ -101,8 +101,8 @@ func (p *peer) followFigures(ctx context.Context) {
 	}
 }
 
-// wantedFigures returns the registration ids for which visible pages need call statistics from p. The ids in detailed also
-// need per-callee statistics, and are left out of procedures.
+// registrationsToPoll returns the registration ids whose call statistics the visible pages need from router p. The second
+// list holds the ids that also need per-callee statistics, and the first list all others.
 func (h *hub) wantedFigures(p *peer) (procedures, detailed []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -260,8 +260,8 @@ func (h *hub) figures(keys []Key, callees bool) []procedureFigures {
 	return out
 }
 
-// byCallee returns the call statistics of each callee, computed from the first sample in r with per-callee counters to the
-// last sample.
+// statsByCallee returns the call statistics of each callee. They cover the time from the oldest sample in r that has
+// per-callee counters until the newest sample.
 func byCallee(r sampleWindow) []calleeFigures {
 	r = r.From(func(one *sample) bool { return one.detailed })
 	seconds := r.Seconds(minRateSpan)

@@ -28,7 +28,8 @@ type historyView struct {
 	Incidents []incidentView `json:"incidents"`
 }
 
-// incidentView adds an incident's Title and Clauses to its JSON, from which incidents.Incident omits them.
+// incidentView is an incident as sent to a browser. It adds the display texts Title and Clauses, which the JSON encoding of
+// incidents.Incident omits.
 type incidentView struct {
 	incidents.Incident
 	Title   string   `json:"title"`

@@ -22,21 +22,21 @@ const (
 	// fullStreams is the number of routers whose state stream includes procedures and services. One is enough; the others
 	// are spares in case its stream breaks.
 	fullStreams = 3
-	// firstListTimeout is how long the spare streams with procedures are delayed at most, while the first such stream
-	// delivers the procedure list that a new page is waiting for.
+	// firstListTimeout limits a delay at startup. Several routers stream the procedure list, for redundancy. To load a new
+	// page faster, only one is asked at first; the others are asked when its list has arrived, or after this timeout.
 	firstListTimeout = time.Second
 )
 
 // hub collects the cluster's state from the routers, and distributes it to all open browser pages.
 type hub struct {
 	source Source
-	// windowsWake wakes the goroutine that runs followWindows.
+	// queryWake wakes the goroutine that fetches the undeclared procedures that open pages show.
 	windowsWake chan struct{}
 
 	mu sync.Mutex
 	// stopWatching stops the goroutines that read from the routers. It is nil while they are not running.
 	stopWatching context.CancelFunc
-	idle         *time.Timer // calls pause once no page has been open for linger
+	idle         *time.Timer // stops reading from the routers once no page has been open for idleStreamTimeout
 	closed       bool
 	wg           sync.WaitGroup
 
@@ -47,9 +47,10 @@ type hub struct {
 	// registered holds the procedures that have callees, and declared the procedures that have a WampProcedure.
 	registered map[Key]v1alpha1.RouterProcedureState
 	declared   map[Key]Declaration
-	// complete is true once a router's full procedure list has been loaded. Later changes are recorded as events.
+	// listLoaded is true once a router's full procedure list has been loaded. Later changes are recorded in the page's event
+	// log.
 	complete        bool
-	firstListLoaded chan struct{}  // closed when complete becomes true
+	firstListLoaded chan struct{}  // closed when the first procedure list has been loaded
 	callees         map[string]int // maps a router's name to its number of callees
 	rotations       map[uint64]*rotation
 	reported        view.Problems // the problems of procedures and services, from all routers
@@ -59,8 +60,8 @@ type hub struct {
 	// live caches the result of liveServices: it maps a WampService.ID to the merged state of a service with instances. A
 	// change of any service resets it to nil.
 	live map[string]v1alpha1.RouterServiceState
-	// windows maps each page's query for undeclared procedures to the router's last answer. windowed holds the procedures of
-	// all these answers.
+	// queryResults maps each page's query for undeclared procedures to the router's last answer. queriedProcedures holds the
+	// procedures of all these answers.
 	windows   map[window]*windowContent
 	windowed  map[Key]v1alpha1.RouterProcedureState
 	histories map[string]*incidents.History // maps a member (one router process) to its incident history
@@ -78,7 +79,8 @@ func newHub(source Source) *hub {
 	return h
 }
 
-// reset discards the routers and the current state that they have reported. The journal and the incident histories are kept.
+// reset discards the routers and the current state that they have reported. The event log and the incident histories are
+// kept.
 func (h *hub) reset() {
 	h.primary, h.complete, h.firstListLoaded = nil, false, make(chan struct{})
 	h.peers, h.callees, h.rotations = map[string]*peer{}, map[string]int{}, map[uint64]*rotation{}
@@ -167,7 +169,7 @@ func (h *hub) discoverRouters(ctx context.Context) {
 		cluster, err := h.source.Look(limited)
 		cancel()
 		h.mu.Lock()
-		// Check under the mutex, so that nothing is written to a hub that stop has reset.
+		// Check under the mutex, so that nothing is written after the hub was stopped and reset.
 		if ctx.Err() != nil {
 			h.mu.Unlock()
 			return
@@ -332,7 +334,7 @@ func (h *hub) choosePrimary() {
 		}
 		h.primary = p
 		h.servicesChanged()
-		wake(p.pollWake) // so that poll reads the new primary's declared services at once
+		wake(p.pollWake) // so that the declared services are fetched from the newly chosen router at once
 		for key := range h.registered {
 			_, windowed := h.windowed[key]
 			if !p.streams(key) && (!windowed || p.totals == nil) {
@@ -366,8 +368,8 @@ func (h *hub) isolated(p *peer) bool {
 	return lead < 0
 }
 
-// outdated reports whether next would add a callee again that the callee's own router has reported as gone. That can happen
-// after h.primary changes to a router that lags behind the previous one.
+// isOutdated reports whether a procedure's new state (next) would bring back a callee that has already left its own router.
+// That can happen after the pages' data source switches to a router that lags behind the previous one.
 func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 	return slices.ContainsFunc(next.Callees, func(c v1alpha1.RouterCalleeState) bool {
 		_, ended := h.journal.departures[formerCallee{key, c.Stamp}]
@@ -375,8 +377,8 @@ func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 	})
 }
 
-// apply stores the state of a procedure as reported by h.primary. After the initial load, it also records the changes as
-// events.
+// apply stores the state of a procedure, as reported by the router that is the pages' data source. After the initial load,
+// it also records the changes in the event log.
 func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
 	h.updateProcedure(key, next, h.complete)
 }

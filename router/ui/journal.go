@@ -80,7 +80,8 @@ func (j *journal) eventsOf(key Key, limit int) []Event {
 	return out
 }
 
-// recordDepartures records the departure of each callee that was connected to router, and is in before but not in after.
+// recordDepartures compares two lists of a procedure's callees, and records the current time for each callee of the given
+// router that is missing from the newer list.
 func (j *journal) recordDepartures(key Key, router string, before, after []v1alpha1.RouterCalleeState) {
 	for _, c := range before {
 		if c.Replica == router && !listed(after, c) {
@@ -89,7 +90,7 @@ func (j *journal) recordDepartures(key Key, router string, before, after []v1alp
 	}
 }
 
-// prune deletes the departures that are older than departureKept. By then, all routers should have removed those callees.
+// prune forgets the callees that left more than formerCalleeRetention ago. By then, all routers should have removed them.
 func (j *journal) prune() {
 	maps.DeleteFunc(j.departures, func(_ formerCallee, at time.Time) bool { return time.Since(at) > departureKept })
 }

@@ -11,7 +11,8 @@ import (
 // load holds the numbers of running and waiting calls of a declared procedure.
 type load struct{ running, waiting int }
 
-// followLoad keeps p.load up to date from the router's load stream, which it reopens until ctx is done.
+// followLoad keeps the numbers of running and waiting calls in p.load up to date. It reads the router's stream GET /v1/load,
+// which it reopens until ctx is done.
 func (p *peer) followLoad(ctx context.Context) {
 	for {
 		err := view.Follow(ctx, p.Get, "/v1/load?watch=true", func(line *v1alpha1.RouterLoad) { p.applyLoadLine(ctx, line) })

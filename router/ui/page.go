@@ -111,8 +111,7 @@ type procedureView struct {
 	Rule     string   `json:"rule,omitempty"`
 	// Service is the WampService.ID of the service that the procedure belongs to.
 	Service string `json:"service,omitempty"`
-	// Active identifies the callee that gets all calls, by the Stamp of its registration. It is 0 if there is no such
-	// callee.
+	// Active identifies the callee that gets all calls, by its RouterCalleeState.Stamp. It is 0 if there is no such callee.
 	Active uint64 `json:"active,omitempty"`
 	// ScaledToZero is true if the procedure has no callee, its declaration allows that, and Note reports no problem.
 	ScaledToZero bool `json:"scaledToZero,omitempty"`
@@ -138,7 +137,7 @@ type counters struct {
 }
 
 type rotationView struct {
-	// Last identifies the callee that got the latest call, by the Stamp of its registration.
+	// Last identifies the callee that got the latest call, by its RouterCalleeState.Stamp.
 	Last  uint64  `json:"last"`
 	Count uint64  `json:"count"`
 	Rate  float64 `json:"rate"`

@@ -45,12 +45,12 @@ type peer struct {
 	links    []v1alpha1.RouterLinkState
 	reported *view.Problems // the router's list of problems; nil until first fetched
 	activity activity
-	// load maps a procedure to its running and waiting calls. Idle procedures are left out, except for the entries of
-	// WampServices.
+	// load maps a procedure to its numbers of running and waiting calls. Idle procedures are left out, unless they are
+	// listed in a WampService's spec.procedures.
 	load        map[Key]load
 	figures     map[Key]sampleWindow
-	figuresWake chan struct{} // wakes followFigures
-	pollWake    chan struct{} // wakes poll
+	figuresWake chan struct{} // triggers a poll of the call statistics
+	pollWake    chan struct{} // triggers a poll of the router's counters and status
 }
 
 // canBePrimary reports whether this router can supply the procedures and services that the pages show.
@@ -163,7 +163,7 @@ func (p *peer) applyLine(ctx context.Context, line *view.State) {
 	h.choosePrimary()
 }
 
-// markDisconnected records that p's state stream has ended for the reason why, and notifies the pages.
+// markDisconnected records that p's state stream has ended for the given reason, and notifies the pages.
 func (h *hub) markDisconnected(p *peer, why string) {
 	if p.connected {
 		p.connected, p.full, p.lostAt = false, false, time.Now()

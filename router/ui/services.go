@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// served holds the realms and WampServices that the hub's primary router has loaded. They are fetched separately, because
-// the state stream does not include them.
+// routerConfig holds the realms and WampServices that are loaded by the router that is the pages' data source. They are
+// fetched separately, because the state stream does not include them.
 type served struct {
 	// hash identifies the configuration snapshot from which the other fields were read.
 	hash     string
@@ -31,8 +31,8 @@ type serviceView struct {
 	State      string   `json:"state"`
 	Procedures int      `json:"procedures"`
 	Instances  int      `json:"instances"`
-	// Holder is the name of the active instance. If the instances share the calls, it names the instance that is entitled to
-	// the job's lease.
+	// Holder is the name of the active instance. If the instances share the calls, it names the one instance that may run
+	// the service's background job.
 	Holder string              `json:"holder,omitempty"`
 	Term   uint64              `json:"term,omitempty"`
 	Lease  v1alpha1.LeaseState `json:"lease,omitempty"`
@@ -66,8 +66,8 @@ func (h *hub) servicesChanged() {
 	})
 }
 
-// staleDocuments returns the hash of the snapshot that p has loaded, and reports whether h.served must be fetched again. It
-// returns "" and false unless p is h.primary.
+// configChanged returns the hash of the configuration snapshot that router p has loaded, and reports whether the hub's copy
+// of its realms and services is stale. It returns "" and false unless p is the pages' data source.
 func (h *hub) staleDocuments(p *peer) (hash string, stale bool) {
 	if h.primary != p {
 		return "", false
@@ -76,7 +76,8 @@ func (h *hub) staleDocuments(p *peer) (hash string, stale bool) {
 	return hash, hash != h.served.hash || h.served.index == nil
 }
 
-// readServed fetches the realms and declared services if p is the hub's primary router and its snapshot has changed.
+// readConfig fetches the realms and declared services, if this router is the pages' data source and its configuration has
+// changed.
 func (p *peer) readServed(ctx context.Context) {
 	h := p.hub
 	h.mu.Lock()
@@ -147,7 +148,7 @@ func (h *hub) liveServices() map[string]v1alpha1.RouterServiceState {
 	return h.live
 }
 
-// services returns the declared services, sorted by id. Detail is set only for the service whose id equals detailed.
+// services returns the declared services, sorted by id. Detail is set only for the service with the given id.
 func (h *hub) services(detailed string) []serviceView {
 	ofFailures := map[string][]view.Problem{}
 	for _, problem := range h.reported.Problems {

@@ -84,9 +84,9 @@ func (h *hub) readWindows(ctx context.Context) {
 	}
 }
 
-// wantedWindows returns the queries (windows) with which the open browser pages list procedures that have no WampProcedure
-// or WampService, and the router to send them to. The map holds each query's cached answer, or nil if it must be fetched.
-// Both results are nil if no router is selected as the pages' data source, or if that router already streams all procedures.
+// activeQueries returns the queries with which the open browser pages list procedures that have no WampProcedure or
+// WampService, and the router to send them to. The map holds each query's cached answer, or nil if it must be fetched. Both
+// results are nil if no router is selected as the pages' data source, or if that router already streams all procedures.
 func (h *hub) wantedWindows() (*peer, map[window]*windowContent) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -99,7 +99,8 @@ func (h *hub) wantedWindows() (*peer, map[window]*windowContent) {
 			continue
 		}
 		known := h.windows[page.Window]
-		// Always repeat a query for one URI. It is cheap, and a switchover does not change ListHash.
+		// Always repeat a query for a single URI. It is cheap, and the hash of the registration list would not reveal a
+		// switchover to another active callee.
 		outdated := known != nil && !page.Hidden && (page.Window.URI != "" || known.listHash != h.primary.report.Router.ListHash)
 		if _, wanted := contents[page.Window]; !wanted || outdated {
 			contents[page.Window] = known

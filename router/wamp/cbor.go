@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
-// cborSyntax reads and writes CBOR (RFC 8949). The state of enter and step is the number of
-// elements that are left, or cborOpen for a container of indefinite length.
+// cborSyntax reads and writes CBOR (RFC 8949). While it iterates over an array or map, its state value is the number of
+// remaining elements, or cborIndefinite for a container of indefinite length.
 type cborSyntax struct{}
 
 const cborOpen = -1

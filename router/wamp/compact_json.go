@@ -51,7 +51,7 @@ func decodeCompactJSON(b []byte, m *Message) bool {
 }
 
 // compactElement validates and returns the list or dictionary after the comma at b[i], and the offset of its end. If there
-// is no valid element that begins with the bracket opening, it returns nil and i.
+// is no valid element that begins with the given opening bracket, it returns nil and i.
 func compactElement(b []byte, i int, opening byte) (raw []byte, next int) {
 	if i+2 >= len(b) || b[i] != ',' || b[i+1] != opening {
 		return nil, i

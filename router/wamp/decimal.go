@@ -32,7 +32,7 @@ func eightDigits(n uint64) uint64 {
 	return upper | (twos-10*upper)<<8
 }
 
-// appendSignificant writes the result of eightDigits without its leading zeros.
+// appendSignificant appends eight decimal digits, packed one to a byte, as text without leading zeros.
 func appendSignificant(dst []byte, digits uint64) []byte {
 	zeros := bits.TrailingZeros64(digits) / 8
 	dst = binary.LittleEndian.AppendUint64(dst, (digits+'0'*ones)>>(8*zeros&63))

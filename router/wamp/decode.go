@@ -32,18 +32,18 @@ func Decode(f Format, frame []byte, m *Message) error {
 	return &DecodeError{Format: f, Type: m.Type, Offset: d.at, Reason: d.reason(), TooDeep: d.deep}
 }
 
-// decoder holds the position of Decode in a frame. A method that fails returns false, and sets at and why to the offset and
-// the reason of the error.
+// decoder holds the position of Decode in a frame. A method that fails returns false, and stores the error's offset in d.at
+// and its reason in d.why.
 type decoder struct {
 	syntax
 	format Format
 	b      []byte
 	at     int
-	state  int // the state of syntax.step for the message's outer list
+	state  int // the iteration state for the message's outer list; see syntax.step
 	field  field
 	why    string
 	bad    uint64 // the invalid message type or id, for the error text
-	deep   bool   // the value for DecodeError.TooDeep
+	deep   bool   // true if the arguments or details exceed MaxDepth
 }
 
 const (
@@ -231,8 +231,8 @@ func (d *decoder) readField(m *Message) bool {
 	return true
 }
 
-// noteDeepDetails sets d.deep if the details are nested too deeply, as is done for arguments. It does so only for message
-// types whose details can contain another peer's options.
+// noteDeepDetails sets d.tooDeep if a message's details exceed MaxDepth, so that they are handled like too deeply nested
+// arguments. It does so only for message types whose details can contain another peer's options.
 func (d *decoder) noteDeepDetails(m *Message) {
 	d.deep = d.why == whyDeep && (m.Type == Event || m.Type == Invocation || m.Type == Result || m.Type == Error)
 	if d.deep && m.Type == Error {

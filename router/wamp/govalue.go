@@ -24,7 +24,8 @@ func decodeAtMost(f Format, raw []byte, elements int) (any, error) {
 // AnyExact is [Value.Any], except that an integer beyond 64 bits is a json.Number instead of a rounded float64.
 func (v Value) AnyExact() (any, error) { return readGoValue(v.Format, v.Raw, math.MaxInt, true) }
 
-// readGoValue implements decodeAtMost and Value.AnyExact.
+// readGoValue decodes raw into a Go value. It fails if the lists and maps together exceed the given number of elements. If
+// exact is true, an integer beyond 64 bits becomes a json.Number instead of a float64.
 func readGoValue(f Format, raw []byte, elements int, exact bool) (any, error) {
 	s := f.syntax()
 	if s == nil {

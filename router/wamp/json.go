@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
-// jsonSyntax reads and writes JSON (RFC 8259). The state of enter and step says which bracket
-// closes the container and whether an element was read.
+// jsonSyntax reads and writes JSON (RFC 8259). While it iterates over an array or object, its state value records which
+// bracket closes the container and whether an element was read.
 type jsonSyntax struct{}
 
 const (

@@ -51,12 +51,12 @@ func (d Dict) InWithin(f Format, limit int) (Dict, error) {
 	return Dict{Format: f, Raw: raw}, nil
 }
 
-// stride is how many bytes a conversion writes between two calls of converter.checkpoint.
+// checkpointInterval is how many bytes a conversion writes before it again checks its size limit and yields the processor.
 const stride = 64 << 10
 
-// checkpoint reports whether the result is within its limit. In a long conversion it also yields the processor, and
-// makes room for the next stride. An append would do that with one copy of megabytes, which cannot be preempted and
-// so stalls the whole process when the garbage collector begins.
+// checkpoint reports whether the output is within its size limit. In a long conversion it also yields the processor, and
+// grows the output buffer by enough for checkpointInterval more bytes. A plain append would grow it with one copy of
+// megabytes, which cannot be preempted and so stalls the whole process when a garbage collection begins.
 func (c *converter) checkpoint() bool {
 	size := len(c.dst)
 	if size > c.limit {

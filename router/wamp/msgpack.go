@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
-// msgpackSyntax reads and writes MessagePack (github.com/msgpack/msgpack, spec.md). The
-// state of enter and step is the number of elements that are left.
+// msgpackSyntax reads and writes MessagePack (github.com/msgpack/msgpack, spec.md). While it iterates over an array or map,
+// its state value is the number of remaining elements.
 type msgpackSyntax struct{}
 
 // mpWidth[c] is the size in bytes of the scalar that starts with c, 0 when c starts
@@ -161,8 +161,8 @@ func (msgpackSyntax) uint(b []byte, i int) (v uint64, next int, why string) {
 	return uint64(signed), next, ""
 }
 
-// wholeNumber returns f as an integer and the offset next, if f is a whole number from 0 to MaxID. Otherwise it returns the
-// offset at and whyNotInt.
+// wholeNumber converts f to an integer if it is a whole number from 0 to MaxID, and returns the offset after the value
+// (next). Otherwise it returns the value's own offset (at) and the error reason whyNotInt.
 func wholeNumber(f float64, at, next int) (uint64, int, string) {
 	if f >= 0 && f <= float64(MaxID) && f == math.Trunc(f) {
 		return uint64(f), next, ""

@@ -25,8 +25,9 @@ func (d *decoder) repairFormat() Format {
 	return d.format
 }
 
-// repairPayload tries to repair Arguments and ArgumentsKw after readPayload has failed, and reports whether it succeeded. at
-// and state are the decoder's values at the start of Arguments.
+// repairPayload reads Arguments and ArgumentsKw again after they have failed validation, and converts invalid values that
+// common encoders write, such as NaN in JSON. It reports whether it succeeded. The last two arguments are the decoder's
+// offset and iteration state at the start of Arguments.
 func (d *decoder) repairPayload(m *Message, more *bool, at, state int) bool {
 	if !d.repairable() {
 		return false
@@ -47,7 +48,8 @@ func (d *decoder) repairPayload(m *Message, more *bool, at, state int) bool {
 	return true
 }
 
-// repairPart is like decoder.raw, but returns a repaired copy of the list or dictionary.
+// repairPart returns a copy of the list or dictionary at the decoder's offset, in which invalid values such as NaN in JSON
+// are converted to valid ones. more is true if the message has a further element.
 func (d *decoder) repairPart(k kind) (raw []byte, more bool) {
 	switch d.kindAt(d.b, d.at) {
 	case kindNull:
@@ -63,7 +65,8 @@ func (d *decoder) repairPart(k kind) (raw []byte, more bool) {
 	return raw, d.more()
 }
 
-// repair returns a repaired copy of the value at d.at, and advances past that value.
+// repair returns a copy of the value at offset d.at, in which invalid parts such as NaN in JSON are converted to valid ones.
+// It advances past that value.
 func (d *decoder) repair() []byte {
 	defer transcodings.Take(len(d.b) - d.at)()
 	c := newConverter(d.repairFormat(), d.format, d.b[d.at:])
@@ -72,8 +75,8 @@ func (d *decoder) repair() []byte {
 	return c.dst
 }
 
-// repairDict tries to repair the options or details at the offset start after skipMap has failed, and reports whether it
-// succeeded. Their keys must be strings, since the router reads them.
+// repairDict reads the options or details at the given offset again after they have failed validation, and converts invalid
+// values such as NaN in JSON. It reports whether it succeeded. The keys must be strings, since the router reads them.
 func (d *decoder) repairDict(m *Message, start int) bool {
 	if d.why == whyKey || !d.repairable() || d.kindAt(d.b, start) != kindMap {
 		return false

@@ -54,7 +54,7 @@ type converter struct {
 	from, to     Format
 	b, dst       []byte
 	limit        int     // the maximum of len(dst)
-	checkAt      int     // checkpoint is called when len(dst) exceeds this
+	checkAt      int     // the output size at which the limit is checked next
 	entries      []entry // the entries of all unfinished maps, the innermost map last
 	it           item
 	scratch      [9]byte // buffer for the header of a list or map
@@ -221,8 +221,9 @@ func (c *converter) compositeKey(i, depth int) (next int, why string) {
 	return next, ""
 }
 
-// begin writes a provisional header for a list or map, which end corrects if necessary. It takes the number of elements from
-// state, if the input declares that number. It returns the output offsets of the header and of the first element.
+// begin writes a provisional header for a list or map, which converter.end corrects if necessary. If the input declares its
+// number of elements, the argument state holds that number. It returns the output offsets of the header and of the first
+// element.
 func (c *converter) begin(k kind, state int) (start, body int) {
 	if c.from == JSON || state < 0 {
 		state = 0
@@ -286,7 +287,8 @@ func (c *converter) dropRepeated(first int) (dropped int) {
 
 func (c *converter) keyOf(e entry) []byte { return c.dst[e.start:e.keyEnd] }
 
-// compact removes the entries whose keyEnd is 0, both from the output and from the slice all.
+// compact removes the map entries that are marked as duplicates (keyEnd is 0), both from the output and from the given
+// slice.
 func (c *converter) compact(all []entry) {
 	comma := 0
 	if c.to == JSON {

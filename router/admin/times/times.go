@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Since subtracts the earlier histogram before from now. If the counters were reset in between, it returns now.
+// Since returns the difference of two histograms, now minus before. If the counters were reset in between, it returns the
+// newer histogram unchanged.
 func Since(now, before v1alpha1.RouterTimes) v1alpha1.RouterTimes {
 	if wasReset(now, before) {
 		return now
@@ -51,8 +52,8 @@ func Sum(a, b v1alpha1.RouterTimes) v1alpha1.RouterTimes {
 	return out
 }
 
-// Quantile returns the quantile share (0 to 1) of the histogram t, in milliseconds. Within a bucket it interpolates as
-// Prometheus does for native histograms.
+// Quantile returns a quantile of the histogram t in milliseconds; for example, a share of 0.99 selects the 99th percentile.
+// Within a bucket it interpolates as Prometheus does for native histograms.
 func Quantile(t v1alpha1.RouterTimes, share float64) float64 {
 	rank := share * float64(t.Count)
 	below := float64(t.Short)

@@ -23,7 +23,7 @@ type bondyRealm struct {
 	users              []*value
 	usernames          map[string]bool
 	sources            map[string][]*value // log-in rules, keyed by user name or bondyAll
-	restrictsAddresses bool                // true if any source restricts client addresses
+	restrictsAddresses bool                // true if any log-in rule restricts client addresses
 	grants             []bondyGrant
 	securityDisabled   bool // true if security_enabled is false
 }

@@ -67,8 +67,8 @@ func (b *bondyRealm) addGrants(r *realm) {
 	}
 }
 
-// grantee converts a name in a grant's "roles" to the format of bondyGrant.grantees. A name that both a user and a group
-// have refers to the group.
+// grantee converts a name in a Bondy grant's "roles" to a plain group name, or to a user name with the prefix "user/". A
+// name that both a user and a group have refers to the group.
 func (b *bondyRealm) grantee(name string) string {
 	if b.groups[name] == nil && b.usernames[name] {
 		return userPrefix + name

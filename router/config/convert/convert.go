@@ -158,7 +158,7 @@ func (o *output) initCluster(realm string) error {
 	return nil
 }
 
-// realm returns the WampRealm for the realm that the input file calls source, and creates it on first use.
+// realm returns the WampRealm for a realm's name in the input file, and creates it on first use.
 func (o *output) realm(source string) *realm {
 	for _, r := range o.realms {
 		if r.sourceName == source {
@@ -183,7 +183,7 @@ func (o *output) realm(source string) *realm {
 	return r
 }
 
-// role returns the converted role that the input file calls source, or nil.
+// role returns the converted role for a role's name in the input file, or nil.
 func (r *realm) role(source string) *v1alpha1.Role {
 	name, ok := r.roles.assigned[source]
 	if !ok {

@@ -218,8 +218,8 @@ func sortActions(actions []v1alpha1.Action) []v1alpha1.Action {
 	return slices.Compact(actions)
 }
 
-// mustReconnect is the advice for a component or guest that becomes a Deployment. Crossbar.io stopped such programs together
-// with the router, so they may not reconnect.
+// reconnectAdvice is the advice for a Crossbar.io component or guest worker that becomes a Deployment. Crossbar.io stopped
+// such programs together with the router, so they may lack code to reconnect.
 const mustReconnect = "When its router restarts, it must reconnect or exit; otherwise add the liveness probe of docs/migration.md."
 
 // convertComponent converts a component that ran inside Crossbar.io. A REST bridge component becomes webhooks or a

@@ -15,8 +15,8 @@ import (
 
 // convertAuth converts the authentication settings of all transports.
 func (c *crossbar) convertAuth() {
-	// The first credential for a log-in wins, so begin with the transports whose credentials can be kept: those that were no
-	// more restricted than the new listener.
+	// If several transports define the same user and method, the first credential wins. So begin with the transports that
+	// were at least as accessible as the new listener, because only their credentials can be kept.
 	for _, exposed := range []bool{false, true} {
 		for _, point := range c.accessPoints {
 			if c.listener.isMoreOpenThan(point.endpoint) != exposed {

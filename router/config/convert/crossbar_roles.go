@@ -35,7 +35,8 @@ func (c *crossbar) convertRole(r *realm, name string, from *value) {
 	r.addRole(name, role)
 }
 
-// rules parses the permissions of a Crossbar.io role. Of several with the same key it keeps the last, as Crossbar.io does.
+// rules parses the permissions of a Crossbar.io role. If several have the same key in Crossbar.io's lookup tables, it keeps
+// the last, as Crossbar.io does.
 func (r *realm) rules(role *value) (all []rule) {
 	for _, from := range role.objects("permissions") {
 		from.skip("cache")

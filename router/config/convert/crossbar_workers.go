@@ -14,7 +14,7 @@ type scope struct {
 	routes *value
 }
 
-// realm returns the worker's realm that the input file calls source, or nil.
+// realm returns the worker's realm with the given name in the input file, or nil.
 func (s scope) realm(source string) *realm {
 	if i := slices.IndexFunc(s.realms, func(r *realm) bool { return r.sourceName == source }); i >= 0 {
 		return s.realms[i]
@@ -61,7 +61,7 @@ func (d declaration) replicates(other declaration) bool {
 		(linked || d.worker.field("transports").equal(other.worker.field("transports")))
 }
 
-// convertRouterWorker converts the realms of a Crossbar.io router worker, and returns them as the worker's scope.
+// convertRouterWorker converts and returns the realms of a Crossbar.io router worker.
 func (c *crossbar) convertRouterWorker(worker *value) (s scope) {
 	for _, from := range worker.objects("realms") {
 		name, here := from.required("name"), declaration{worker, from}

@@ -129,7 +129,7 @@ func clampedDuration(seconds float64, limit time.Duration) time.Duration {
 	return time.Duration(min(max(seconds, 1), limit.Seconds())*1000) * time.Millisecond
 }
 
-// clampedSize converts n bytes to a Quantity between least and most.
+// clampedSize converts n bytes to a Quantity, clamped to the range [least, most].
 func clampedSize(n float64, least, most int64) *resource.Quantity {
 	return resource.NewQuantity(int64(min(max(n, float64(least)), float64(most))), resource.BinarySI)
 }

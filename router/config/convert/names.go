@@ -43,7 +43,8 @@ func secretKeys() *nameAllocator {
 // another text, a hash of text is appended.
 func (n *nameAllocator) nameFor(text string) string { return n.nameBasedOn(text, text) }
 
-// nameBasedOn is like nameFor, but derives the name from wanted. text only identifies the entry.
+// nameBasedOn returns a valid, unique name that is derived from its first argument. The second argument is the lookup key:
+// the same key always yields the same name.
 func (n *nameAllocator) nameBasedOn(wanted, text string) string {
 	if name, ok := n.assigned[text]; ok {
 		return name

@@ -31,7 +31,7 @@ func (r *realm) deny(role *v1alpha1.Role, prefix string) bool {
 			had = true
 		case p.Match == v1alpha1.PatternWildcard && v1alpha1.PrefixMeetsWildcard(prefix, p.URI):
 			had = true
-			// In this dialect, the wildcard would override the denying prefix.
+			// In the Crossbar.io dialect, a wildcard permission would override the prefix permission that denies access.
 			if r.Spec.Dialect == v1alpha1.DialectCrossbar {
 				r.warn("spec.roles", "The permission for %q of the role %s allows nothing, since it also matches below %s: narrow it.", p.URI, role.Name, prefix)
 				p.Allow, p.Disclose = []v1alpha1.Action{}, ""

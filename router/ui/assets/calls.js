@@ -99,7 +99,7 @@ function procedureCell(group) {
 }
 
 /**
- * severityOf returns the severity for a group's badge. Failures that any client can cause are only warnings.
+ * severityOf returns the severity of a group of failed or slow calls. Failures that any client can cause are only warnings.
  * @param {CallGroup} group
  */
 function severityOf({ failed, cause }) {

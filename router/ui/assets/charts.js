@@ -6,7 +6,7 @@ const width = 360;
 const height = 60;
 const readEvery = 5000;
 const spans = [1, 5, 15]; // the time spans that the user can choose, in minutes
-let chosenSpan = 0; // the span that the user has chosen for all charts, or 0 to choose automatically
+let chosenSpan = 0; // the time span that the user has chosen for all charts, or 0 to choose automatically
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
 
 /**
@@ -25,7 +25,8 @@ export const measures = {
 };
 
 /**
- * followSeries polls the time series of a subject while the page is visible. It returns a function that stops the polling.
+ * followSeries polls the call statistics of a service or procedure, as a time series, while the page is visible.
+ * It returns a function that stops the polling.
  * @param {Subject} subject is empty for the whole cluster
  * @param {(series: SeriesView) => void} onSeries
  */
@@ -53,7 +54,7 @@ export function followSeries(subject, onSeries) {
 }
 
 /**
- * charts returns a section with a chart for each measure.
+ * charts returns a section with a chart for each given metric, such as calls, errors or latency.
  * @param {Measure[]} shown
  */
 export function charts(shown) {
@@ -95,7 +96,7 @@ export function charts(shown) {
 }
 
 /**
- * fittingSpan returns the shortest span that shows all calls of a series, in minutes.
+ * fittingSpan returns the shortest selectable time span that shows all calls of a series, in minutes.
  * @param {SeriesView} series
  */
 function fittingSpan({ points }) {

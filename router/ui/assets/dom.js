@@ -123,7 +123,7 @@ const clockFormat = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: 
 export const clock = (at) => clockFormat.format(at);
 
 /**
- * ago formats the time that has passed since at: 12s, 5m, 3h, 8d.
+ * ago formats the time that has passed since a timestamp: 12s, 5m, 3h, 8d.
  * @param {number} at is in milliseconds since 1970
  */
 export function ago(at) {

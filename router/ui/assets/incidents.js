@@ -25,7 +25,7 @@ const identityOf = (incident) => incident.began.slice(0, "2006-01-02T15:04:05".l
 export const isRecentFailure = (incident) => incident.severity === "failure" && Date.now() - Date.parse(incident.ended) < recentFor;
 
 /**
- * incidentsOf returns the incidents that affect subject, or all incidents if subject is omitted.
+ * incidentsOf returns the incidents that affect the given service or procedure, or all incidents if none is given.
  * @param {Subject} [subject]
  */
 export function incidentsOf(subject) {
@@ -125,7 +125,8 @@ function entry(incident, open) {
 }
 
 /**
- * age formats the time since at. The text changes at most once a minute, so an entry is rarely replaced while the user is using it.
+ * age formats the time since a timestamp. The text changes at most once a minute,
+ * so an entry is rarely replaced while the user is using it.
  * @param {number} at
  */
 function age(at) {

@@ -8,7 +8,7 @@ import { briefNameOf, fetchJSON, hasOneRotation, keyOf, nameOf, nextOf, rotation
 import { cards } from "./problems.js";
 import { ring } from "./ring.js";
 
-const ringSize = 16; // with more callees, the ring is hidden and only the table is shown
+const ringSize = 16; // with more callees, their circular diagram is hidden and only the table is shown
 const tableSize = 200;
 const departedVisibleFor = 5000; // how long a callee stays visible after it has left, in ms
 
@@ -133,7 +133,7 @@ export function procedureView([realm, match, uri]) {
     return p.invoke === "roundrobin" && !p.rule ? "in turn" : "any";
   }
 
-  // drawActivity updates the call statistics, and marks the callee of the next call in the ring and the table.
+  // drawActivity updates the call statistics, and marks the callee of the next call in the circular diagram and the table.
   // next is the index of the marked callee: -1 for none, and -2 after a redraw.
   let next = -2;
   function drawActivity() {

@@ -104,7 +104,7 @@ export function procedureList(service, wantedByView) {
     return others === undefined ? all.length : others + all.filter((p) => p.declared).length;
   }
 
-  // refilter reloads the procedures from the store before it filters, because the notes of the cached ones may be outdated.
+  // refilter reloads the procedures from the store before it filters, because their cached problem texts may be outdated.
   function refilter() {
     collect();
     filter();
@@ -139,7 +139,7 @@ export function procedureList(service, wantedByView) {
     filter();
   }
 
-  // rank sorts found by the chosen statistic, largest first, and marks the button of that order as pressed.
+  // rank sorts the filtered procedures by the chosen statistic, largest first, and marks the button of that order as pressed.
   function rank() {
     for (const button of node.querySelectorAll("[data-ranking]")) button.ariaPressed = String(button.getAttribute("data-ranking") === chosen.ranking);
     if (!chosen.ranking) return;
@@ -292,7 +292,7 @@ function row() {
       }
       const turns = rotationOf(r.p);
       const cells = callCells(store.figures.get(keyOf(r.p)));
-      if (next >= 0 && turns) cells[0] = rate(turns.rate); // the rotation's rate is more recent than store.figures
+      if (next >= 0 && turns) cells[0] = rate(turns.rate); // the round-robin call rate is fresher than the call statistics
       if (!r.p.declared) cells[1] = "n/a";
       for (const [i, cell] of figures.entries()) setText(cell, cells[i]);
       figures[1].classList.toggle("bad", !/^(0%|n\/a)?$/.test(cells[1]));

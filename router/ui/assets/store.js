@@ -36,7 +36,7 @@ let listener = () => {};
 
 /**
  * connect opens the server's event stream, and reopens it after a failure. It applies each message to the store, and then
- * calls changed with the parts of the store that have changed.
+ * calls the callback with the parts of the store that have changed.
  * @param {(changed: Changed) => void} changed
  */
 export function connect(changed) {
@@ -185,7 +185,7 @@ export const hasOneRotation = (p) => p.invoke === "roundrobin" && !p.rule && p.c
 export const rotationOf = (p) => store.rotations[p.registration ?? 0];
 
 /**
- * nextOf returns the index of the callee that gets the next turn of a rotation, or -1 when that is not known.
+ * nextOf returns the index of the callee that gets the next call under round-robin, or -1 when that is not known.
  * @param {ProcedureView} p
  */
 export function nextOf(p) {

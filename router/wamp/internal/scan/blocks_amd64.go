@@ -37,7 +37,7 @@ type block struct {
 	control   uint64 // bytes that are not allowed in a string
 	quoted    uint64 // bytes from each odd-numbered quote up to, but excluding, the next quote
 	atomStart uint64
-	unchecked uint64 // bytes from which restOfAtom must validate a number or literal
+	unchecked uint64 // bytes at which the unvalidated rest of a number or literal begins
 }
 
 // grammar is the parser state that checkBlocks carries from one 64-byte block to the next.

@@ -1,4 +1,4 @@
-// Calls one worker of a pool by its instance name, or each worker.
+// Calls one specific callee of a shared registration (a worker of a pool) by its instance name, or calls all of them.
 //
 // The router lists the workers, and each then gets a call that names its session. docs/wamp.md has the protocol.
 'use strict';
@@ -20,7 +20,7 @@ const CALL_ALL = Symbol('callAll');
 const MAX_CALL_ALL_HASH = 256 - 17;
 
 /**
- * Looks up the worker that call.instance names, calls it, and returns the result.
+ * Looks up the callee whose instance name is call.instance, calls it, and returns the result.
  * @param {Call} call
  * @param {Caller & {warnings: Warnings}} caller
  * @param {TraceOptions | undefined} trace
@@ -30,7 +30,7 @@ async function callInstance(call, caller, trace) {
   const find = new Call(FIND_CALLEES, [call.uri], options, call.timeout, caller.warnings);
   call.begin();
   call.onCancel = (reason) => find.cancel(reason);
-  caller.requests.add(); // a stopping service must not disconnect between the two calls
+  caller.requests.add(); // a stopping service must not disconnect between the look-up and the call itself
   try {
     const [{ session }] = await awaitCallees(find.perform(caller, undefined));
     call.callee = session;
@@ -41,7 +41,7 @@ async function callInstance(call, caller, trace) {
 }
 
 /**
- * Calls each worker of a pool, and returns their outcomes. See index.d.ts for the details.
+ * Calls every callee of a procedure, and returns the result or error of each. See index.d.ts for the details.
  * @param {any} service a Service or a TestClient
  * @param {string} uri
  * @param {readonly any[]} args
@@ -72,7 +72,7 @@ function prepareCallAll(uri, args, options, warnings) {
 }
 
 /**
- * Lists the workers of a call, and performs a copy of the call for each.
+ * Asks the router for all callees of the call's procedure, and sends a copy of the call to each.
  * @param {Call} call
  * @param {Warnings} warnings
  * @param {(call: Call) => Promise<any>} perform
@@ -102,7 +102,7 @@ async function callEach(call, warnings, perform) {
 }
 
 /**
- * Awaits a call of FIND_CALLEES. It marks any CallError as notExecuted, because no worker was called.
+ * Awaits the router's list of a procedure's callees. It marks any CallError as notExecuted, because no callee was called yet.
  * @param {Promise<any>} answer
  * @returns {Promise<Callee[]>}
  */

@@ -16,7 +16,7 @@ function selectsSubscribers(name) {
 }
 
 /**
- * Returns the attribute by which an option of PUBLISH selects subscribers, or undefined.
+ * Returns NAME for a PUBLISH option eligible_NAME or exclude_NAME that selects subscribers by attribute, or else undefined.
  * @param {string} option
  */
 function attributeIn(option) {
@@ -44,7 +44,8 @@ function toAttributeOptions(options) {
         throw new TypeError(`${option}.${name}: ${text(values)} is not an array of strings`);
       }
       converted[prefix + name] = [...values];
-      // Routers ignore an empty list for a name that the realm does not declare.
+      // An empty list must reach no subscriber, but routers ignore it if the realm does not declare the attribute. An empty eligible_authid
+      // always applies.
       if (option === 'eligibleAttributes' && values.length === 0) converted.eligible_authid = [];
     }
   }

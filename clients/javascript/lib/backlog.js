@@ -5,7 +5,8 @@ const { decode } = require('./json');
 const DEFAULT_LIMIT = 64 << 20;
 // The bytes added to the size of each queued message, so that the number of tiny messages is bounded too.
 const OVERHEAD = 256;
-// A decoded message can take many times the memory of its text. So only this share of the limit stays decoded.
+// A decoded message can take many times the memory of its text. So queued messages stay decoded only up to this fraction of the queue's
+// size limit, and further ones are kept as text.
 const DECODED_SHARE = 1 / 64;
 
 /**
@@ -37,7 +38,7 @@ class Backlog {
     return this.#size >= this.#limit;
   }
 
-  /** The limit as a text for the log. */
+  /** The queue's size limit, formatted for the log. */
   get limit() {
     return this.#limit % 2 ** 20 === 0 ? `${this.#limit / 2 ** 20} MiB` : `${this.#limit} bytes`;
   }

@@ -36,14 +36,15 @@ const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal',
 // The option names that WAMP leaves to implementations (basic profile, "Extensibility").
 const CUSTOM_NAME = /^_[a-z0-9_]{3,}$/;
 const RESERVED_NAMES = ['_term', '_traceparent', '_tracestate'];
-// The procedure that lists callees. See addressed.js.
+// The meta procedure that lists the callees of a procedure. See addressed.js.
 const FIND_CALLEES = 'wamp.registration.find_callees';
 // A call to a specific worker is not retried after these errors, since a worker that reconnects has a new session id.
 const FINAL_IF_ADDRESSED = [NO_SUCH_PROCEDURE, NO_AVAILABLE_CALLEE, FEATURE_NOT_SUPPORTED];
 const DEFAULT_TIMEOUT = 10_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 500;
-// The minimum remaining milliseconds for a retry. With less, a less informative timeout would replace the router's refusal.
+// A call is retried only if at least this many milliseconds remain. Otherwise the retry would time out, and hide the more informative error
+// of the previous attempt.
 const MIN_ATTEMPT = 100;
 // The router's timeout error says whether the call was executed. To let it arrive, the local timer fires later: by a quarter of the
 // timeout, but at most by this many milliseconds.
@@ -71,7 +72,11 @@ class Call {
   #custom;
   #deadline = Infinity;
   #backoff = FIRST_BACKOFF;
-  /** The detail x_prefix of the last refusal. See hold.js. @type {unknown} */
+  /**
+   * The URI prefix of the pattern registration that the call matched, from the detail x_prefix of the last ERROR. After a change of router,
+   * later calls with this prefix queue behind this call. See hold.js.
+   * @type {unknown}
+   */
   #prefix;
   /** A call that has delivered a partial result is never retried: the caller would get that result twice. */
   #progressed = false;
@@ -153,8 +158,8 @@ class Call {
 
   /**
    * Makes attempts until one succeeds or no retry is allowed, and returns the result. Without a timeout, retries end DEFAULT_TIMEOUT after
-   * the first failure. A move to another router is not a failure, and time spent in a session that returns the call unexecuted extends that
-   * limit.
+   * the first failure. A planned move to another router is not a failure. If an attempt waits at a router, and comes back unexecuted
+   * because the session is closing, its waiting time is added to the time for retries.
    * @param {Caller} caller
    * @param {TraceOptions | undefined} trace
    */
@@ -167,7 +172,7 @@ class Call {
     let retryUntil = this.#deadline;
     /** @type {CallError | undefined} */
     let failure;
-    /** The moving or ended session that returned the last attempt unexecuted. @type {unknown} */
+    /** The session of the last attempt, if it is closing and has returned the call unexecuted. The retry avoids it. @type {unknown} */
     let ending;
     const sequence = connection.waitQueue.nextSequence();
     requests.add();
@@ -190,7 +195,8 @@ class Call {
           if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
           failure = error;
           ending = this.#open?.request.handedBack || this.#open?.request.unsent ? session : undefined;
-          // Routers before 0.10.0 name no prefix, so any URI may belong to the procedure.
+          // A router that returns a call unexecuted sends the URI prefix of the matched pattern registration, so that later calls to that
+          // registration can stay in order. Routers before 0.10.0 do not, so assume the empty prefix, which matches every URI.
           const namesPrefix = session.abilities.x_addressed_calls === true;
           this.#prefix = ending && !namesPrefix ? '' : this.#open?.request.errorDetails?.x_prefix;
           const moved = ending && 'moving' in session && session.moving;
@@ -275,7 +281,7 @@ class Call {
    */
   #attempt(session, deadlines, trace) {
     const { abilities } = session;
-    // A router without this feature would ignore the option and choose a callee itself.
+    // A router without x_addressed_calls would ignore the option x_callee and choose a callee itself.
     if (this.#addressed && abilities.x_addressed_calls !== true) {
       throw new CallError(FEATURE_NOT_SUPPORTED, ['the router cannot call a certain worker: that needs wamp-router 0.10.0'], {}, true);
     }

@@ -78,7 +78,7 @@ function encodeArguments(args, kwargs, onLoss) {
  * @returns {[string, string][]}
  */
 function stringEntries(option, given, checkName) {
-  // The entries of a Map, a Headers or a Promise would be lost.
+  // Accept only plain objects: Object.entries would miss the content of a Map, a Headers or a Promise.
   if (Object.prototype.toString.call(given) !== '[object Object]') throw new TypeError(`${option} must be a plain object`);
   const entries = Object.entries(/** @type {object} */ (given));
   for (const [name, value] of entries) {

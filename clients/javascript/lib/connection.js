@@ -26,7 +26,7 @@ const JOIN_TIMEOUT = 15_000;
 const LEAVE_TIMEOUT = 2000;
 // The last requests of a stopping service wait this long for a session: enough to change to another router.
 const FINISHING_TIMEOUT = 2000;
-// With these reasons for ABORT, a router says that it cannot decide on a log-in now.
+// Matches the ABORT reasons that mean a temporary problem of the router, and not a rejection of the client's credentials.
 const OUTAGE = /^wamp\.(close\.|error\.(authentication_failed|unavailable|system_shutdown)$)/;
 
 class Connection {
@@ -45,7 +45,10 @@ class Connection {
   #sessions = new Set();
   #finishing = new Flag();
   #leaving = new Flag();
-  /** The last failure of each address since the last session. @type {Map<string, string>} */
+  /**
+   * Maps each address to its last logged connection failure since the last session, to avoid repeated log lines.
+   * @type {Map<string, string>}
+   */
   #logged = new Map();
   /** Maps each address whose last attempt ended in a refused log-in to the error URI. @type {Map<string, string>} */
   #refusals = new Map();
@@ -72,7 +75,10 @@ class Connection {
     return this.#session?.retired.isSet ? undefined : this.#session;
   }
 
-  /** The current session, or undefined while it is moving or its router has not answered since the page slept. */
+  /**
+   * The current session, or undefined while the client is changing routers, or the router has not answered since the browser page was
+   * suspended.
+   */
   get usable() {
     const session = this.session;
     return session?.moving || session?.isSuspect ? undefined : session;
@@ -83,7 +89,7 @@ class Connection {
     return this.waitQueue.empty ? this.usable : undefined;
   }
 
-  /** The URI with which a router refuses the log-in. It stays while another address is merely unreachable. */
+  /** The error URI with which a router has refused the log-in. A failure to reach another address does not clear it. */
   get refusal() {
     return [...this.#refusals.values()].at(-1);
   }
@@ -169,9 +175,9 @@ class Connection {
     let session;
     try {
       let { headers } = this.#settings;
-      // The function runs outside the connect timeout, because a token issuer may need longer.
+      // The program's headers function runs outside the connect timeout, because a token issuer may need longer.
       if (typeof headers === 'function') headers = await fetchHeaders(headers, JOIN_TIMEOUT, this.#leaving);
-      if (this.#leaving.isSet) return undefined; // leave would miss a session that begins now
+      if (this.#leaving.isSet) return undefined; // leave() has already run, and would not close a session opened now
       session = new Session(address, headers, this.#settings, predecessor?.id);
     } catch (error) {
       report(text(error), undefined);
@@ -204,7 +210,7 @@ class Connection {
     await waitAny([session.connected, session.ended], this.#connectTimeout);
     if (!session.connected.isSet && !session.ended.isSet) {
       session.end('no answer');
-      // The timeout grows, so that a slow network can connect too.
+      // Increase the connect timeout for the next attempt, in case the network is slow.
       const longer = Math.min(1.5 * this.#connectTimeout, MAX_CONNECT_TIMEOUT);
       this.#connectTimeout = Math.max(this.#connectTimeout, longer);
     }
@@ -230,7 +236,7 @@ class Connection {
   }
 
   /**
-   * Serves a session until it has retired, and returns its successor if it has one.
+   * Makes a session current until it has ended or the client has moved to another router. It returns the replacement session, if any.
    * @param {Session} session
    */
   async #runSession(session) {
@@ -252,12 +258,13 @@ class Connection {
 
   /**
    * Waits until the session's router announces its stop, and then moves to another router. It returns the new session, if one has joined,
-   * and may return before the old session retires.
+   * and may return while the old session is still current.
    * @param {Session} session
    */
   async #move(session) {
     await waitAny([session.routerStops, session.ended]);
-    // Autobahn would report a moved session as open, long after its handlers and testaments had ended.
+    // A session that the program uses through Autobahn does not move to another router. Autobahn would report the old session as open, long
+    // after its handlers and testaments had ended.
     const mayMove = () => !session.ended.isSet && !session.shared && !this.#finishing.isSet && !this.#leaving.isSet;
     if (!mayMove()) return undefined;
     this.#route.restart(session.address);
@@ -274,7 +281,7 @@ class Connection {
       await session.request(CALL, fields({}, 'wamp.session.move')).answer;
       session.retire();
     } catch {
-      // The move has failed. The session stays current until it ends, and the successor then replaces it.
+      // The move to another router has failed. The old session stays current until it ends, and the new session then replaces it.
       session.moving = false;
       this.waitQueue.wake();
     }

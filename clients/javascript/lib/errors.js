@@ -44,7 +44,7 @@ class CallError extends ApplicationError {
   }
 }
 
-/** The session ended before the answer. A callee can send the same URI, but cannot cause this class. */
+/** The session ended before the answer. A callee can send the same URI, but that results in a plain CallError. */
 class SessionLostError extends CallError {
   /**
    * @param {string} cause
@@ -92,11 +92,11 @@ function notConnected(cause, refusal) {
   return new CallError('wamp.error.not_connected', [cause], refusal ? { cause: refusal } : {}, true);
 }
 
-/** The errors of requests that a stop has refused or cut off. @type {WeakSet<any>} */
+/** The errors of requests that were refused or aborted because the Service was stopping. @type {WeakSet<any>} */
 const stopErrors = new WeakSet();
 
 /**
- * Records the error of a request that has failed during or after a stop, unless it came from a callee. It returns the error.
+ * Marks a request's error as caused by the stop of the Service, unless it came from a callee. It returns the error.
  * @param {unknown} error
  */
 function duringStop(error) {
@@ -105,7 +105,7 @@ function duringStop(error) {
 }
 
 /**
- * Reports whether a stop has caused an error.
+ * Reports whether a request failed with this error because the Service was stopping.
  * @param {unknown} error
  */
 function isFromStop(error) {

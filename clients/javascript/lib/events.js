@@ -59,7 +59,7 @@ class Subscription {
     this.#queue = new Backlog(owner.maxBacklog);
   }
 
-  /** Whether the next event would be the first one that is dropped. */
+  /** Whether the queue is full, and has not begun to drop events yet. */
   get full() {
     return this.#queue.full && this.#dropped === 0;
   }
@@ -95,7 +95,7 @@ class Subscription {
     else if (this.declaration.onPosition && this.#dropped === 0 && !this.#queue.full) this.#push('position');
   }
 
-  /** Records that events may be missing, if the subscription resumes. */
+  /** Queues a notice that events may be missing, if the subscription has the option resume. */
   reportGap() {
     if (this.position !== undefined && this.#dropped === 0 && !this.#closed) this.#push('gap');
   }
@@ -162,7 +162,10 @@ class Subscription {
     onRoom?.();
   }
 
-  /** @param {Note} note a gap or a position without an event */
+  /**
+   * Tells the program that events may be missing, or that the position in the topic's history has advanced.
+   * @param {Note} note a gap or a position without an event
+   */
   async #notify({ kind, position }) {
     const { uri, onGap, onPosition } = this.declaration;
     if (kind === 'gap') await (onGap ? onGap() : this.#owner.logger.warn(`events of ${uri} may be missing`));

@@ -1,4 +1,4 @@
-// Keeps the procedures and topics of a run registered and subscribed, and runs the onSession steps in each session.
+// Keeps the procedures and topics of a started Service registered and subscribed, and runs the onSession callbacks in each session.
 'use strict';
 const { SessionLostError, trace } = require('./errors');
 const { Subscription } = require('./events');
@@ -38,7 +38,7 @@ class Handlers {
   #changed = new Flag();
   /** The latest session in which each registration and subscription has had an answer. @type {Session | undefined} */
   #answered;
-  /** The refused procedure for which the jobs wait. @type {Procedure | undefined} */
+  /** The procedure whose refused registration keeps the background jobs from requesting their lease. @type {Procedure | undefined} */
   #awaited;
 
   /**
@@ -114,7 +114,7 @@ class Handlers {
   }
 
   /**
-   * Runs an onSession step, and retries it until it succeeds, the session retires or the service stops.
+   * Runs an onSession callback, and retries it until it succeeds, the session is no longer current or the service stops.
    * @param {Step} step
    * @param {Session} session
    */
@@ -144,7 +144,7 @@ class Handlers {
     let announced = false;
     /** @type {Refusals} */
     const refusals = new WeakMap();
-    // With nothing to set up, end the Hold before any call waits in it.
+    // After a change of router, retried calls wait until the new session is set up. With nothing to set up, lift that delay at once.
     if (this.#declared.steps.size + this.procedures.size + this.#topics.size === 0) session.hold.end();
     while (!stopping.isSet && !session.retired.isSet) {
       const missing = this.#missing(session); // reads session.revoked, so it must precede the clear
@@ -194,8 +194,9 @@ class Handlers {
   }
 
   /**
-   * Passes the jobs the registered procedures whose lease they may request. The list ends before a refused procedure that may have a lease,
-   * because a later procedure may belong to another WampService, and the job would then run in two instances.
+   * Tells the job runner which registered procedures it may name in a lease request, where a procedure identifies its WampService. The list
+   * stops at the first refused registration that may have a lease: a later procedure may belong to another WampService, and the job would
+   * then run in two instances.
    * @param {Jobs} jobs
    * @param {Session} session
    * @param {Refusals} refusals

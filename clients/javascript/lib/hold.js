@@ -4,14 +4,14 @@
 // Later calls of the same procedures queue behind the retries, unless a step makes them. No other request is delayed, since a step may
 // depend on it. A call that cannot wait any longer releases itself and all earlier calls, which keeps their order.
 //
-// The retries from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to their procedure.
-// Such a call releases the retries and follows them: it neither waits for a step nor overtakes them.
+// Routers before 0.10.0 do not say which pattern registration a returned call has matched, so a later call of any URI may match the same
+// one. Such a call releases the retries and follows them: it neither waits for a step nor overtakes them.
 'use strict';
 const { Flag, waitAny } = require('./flag');
 const { platform } = require('./node/index');
 
 const MAX_HOLD = 1000;
-// A call waits at most this part of its remaining timeout.
+// A call waits for the setup of a new session for at most this fraction of its remaining timeout.
 const MAX_SHARE = 0.25;
 
 /** The queue of calls that wait for the setup of a new session. No call waits until begin is called. */
@@ -37,7 +37,7 @@ class Hold {
     this.#timer = setTimeout(() => this.end(), MAX_HOLD); // an onSession step may never return
   }
 
-  /** Releases all calls. */
+  /** Lets all waiting calls proceed, and stops delaying new ones. */
   end() {
     this.#until = -Infinity;
     clearTimeout(this.#timer);
@@ -56,7 +56,7 @@ class Hold {
   }
 
   /**
-   * Reports whether a call has to wait. handedBack is true if the previous session returned it unexecuted.
+   * Reports whether a call has to wait for the session's setup. handedBack is true if the previous session returned it unexecuted.
    * @param {string} uri
    * @param {boolean} handedBack
    */

@@ -22,9 +22,10 @@ const USABLE_SHARE = 0.9;
 const RESTART_PAUSE = 1000; // milliseconds before restarting a job that has returned by itself
 const FIRST_BACKOFF = 500;
 const MAX_BACKOFF = 30_000;
-// The maximum backoff after a run longer than MAX_BACKOFF. It gives routers time to move a pool's job to another worker.
+// The maximum milliseconds before restarting a job that has failed after running longer than MAX_BACKOFF. The pause lets routers give the
+// job to another instance of a load-balanced service.
 const LONG_RUN_BACKOFF = 2000;
-const STABLE_RUN = 300_000; // a run of more milliseconds than this resets the backoff
+const STABLE_RUN = 300_000; // a job that has run for more milliseconds than this gets its restart backoff reset
 const REFUSED_PAUSE = 500; // milliseconds to wait after a failed lease request
 const RECALLED_PAUSE = 50; // milliseconds to wait after a lease that had to be released as soon as it was granted
 
@@ -89,9 +90,9 @@ class Jobs {
   #logger;
   /** @type {Session | undefined} */
   #session;
-  /** The procedures that may have a lease. The first one names the service in requests for the lease. @type {Procedure[]} */
+  /** The procedures whose WampService may grant a lease. Lease requests identify the service by the first one's URI. @type {Procedure[]} */
   #candidates = [];
-  /** Maps the procedures that were tried and have no lease to the router's error. @type {Map<Procedure, CallError>} */
+  /** Maps each procedure for which the router has no lease to grant to the error of the lease request. @type {Map<Procedure, CallError>} */
   #leaseless = new Map();
   #offered = new Flag();
   /** True if a job has failed since the last lease request. The next request reports that for the service's status. */
@@ -260,7 +261,7 @@ class Jobs {
   }
 
   /**
-   * Takes or renews the lease. The router answers at a change, or after a fifth of the lease's duration.
+   * Takes or renews the lease. The router answers when the lease's state changes, or after a fifth of the lease's duration.
    * @param {Session} session
    * @param {Procedure} procedure
    * @returns {Promise<Grant | undefined>}
@@ -274,7 +275,7 @@ class Jobs {
       this.#leaseless.clear();
       return { held: answer.held, term: answer.term, recalled: answer.release, until: sent + USABLE_SHARE * answer.duration };
     } catch (error) {
-      // A router that stops removes the registrations of a session that moves.
+      // A refusal is expected while the client moves to another router, because the stopping router removes its registrations.
       if (!(error instanceof CallError) || error instanceof SessionLostError || session.routerStops.isSet) return undefined;
       if (error.error === INVALID_ARGUMENT) this.#leaseless.set(procedure, error); // the procedure belongs to no WampService
       else this.#logRefusal(error);

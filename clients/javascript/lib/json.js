@@ -61,7 +61,7 @@ function payload(args, kwargs, onLoss) {
 }
 
 /**
- * Throws PayloadError for arguments for which a router would end the session, such as an encrypted payload that is passed on.
+ * Throws PayloadError for arguments that would make a router end the session, such as a forwarded encrypted payload.
  * @param {unknown} args
  * @param {unknown} kwargs
  */

@@ -38,14 +38,15 @@ async function run(services, main) {
 }
 
 /**
- * Reports a failure of a main function that is still running after the stop, and may never end. It waits for one pass of the event loop,
- * which lets a main that awaits stop finish.
+ * Reports a failure of a main function that is still running after the stop, and may never end. It waits for one pass of the event loop, so
+ * that a main function that only awaits stop() can finish.
  * @param {Promise<unknown>} program
  * @param {import('..').Logger} logger
  * @param {boolean} signaled
  */
 async function watchLateFailure(program, logger, signaled) {
-  // Once run has returned, a correct program may close resources that main still uses. Then only a CallError sets the exit status.
+  // True once run() has returned. A correct program may then close resources that main still uses, so only a CallError from main sets the
+  // exit status.
   let abandoned = false;
   program.catch((error) => reportLateFailure(error, logger, !signaled && (!abandoned || error instanceof CallError)));
   await platform.yieldToLoop();

@@ -62,7 +62,7 @@ class Procedure {
     this.#onLoss = owner.warnings.inValues(uri);
   }
 
-  /** Whether the router has refused the registration, and has said that the procedure has no lease for this session. */
+  /** Whether the router has refused the REGISTER with x_no_lease, which means that jobs cannot get a lease through this procedure. */
   get refusedWithoutLease() {
     return this.#opening?.errorDetails?.x_no_lease === true;
   }
@@ -96,7 +96,10 @@ class Procedure {
    * @param {any[]} message
    */
   begin(session, [, request, , details, args, kwargs]) {
-    /** Created on demand, because that costs more than the rest of a small call. @type {AbortController | undefined} */
+    /**
+     * Aborts the invocation's signal. It is created on demand, because an AbortController costs more than the rest of a small call.
+     * @type {AbortController | undefined}
+     */
     let interrupt;
     const invocation = {
       procedure: details.procedure ?? this.uri,
@@ -298,7 +301,7 @@ function toPayload(value, onLoss) {
 }
 
 /**
- * Returns the fields of an ERROR of the package.
+ * Encodes an error that this library generates as the fields of an ERROR message.
  * @param {string} uri
  * @param {string[]} args
  * @param {Kwargs} [kwargs]

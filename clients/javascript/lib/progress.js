@@ -9,10 +9,10 @@
  * @property {number} waiting the number of events that have arrived and are not handled yet
  */
 
-// The milliseconds for which a gap in the events is reported. Routers show it that long, and after a reconnect the new router has no record
-// of it.
+// For how many milliseconds lease requests keep reporting that a job may have missed events. Routers show such a gap that long, and after a
+// reconnect the new router has no record of it.
 const GAP_REPORTED_FOR = 300_000;
-// The maximum entries in a report. Routers ignore further ones, and a lease request must stay small.
+// The most topics whose reading progress a lease request reports. Routers ignore further ones, and a lease request must stay small.
 const MAX_ENTRIES = 32;
 
 /** Tracks the topics that a Service's jobs read, and recent gaps in their events. It outlives leases and sessions. */

@@ -59,7 +59,7 @@ function toWampOptions(topic, options, warnings) {
       continue;
     }
     const mismatch = `${option}: ${text(value)} is not ${expected}`;
-    // A class may have a method of this name, or a getter that returns null for "none".
+    // The options may be an instance of a class, with an unrelated method of this name or a getter that returns null. Treat both as unset.
     const isUnset = (!value || typeof value === 'function') && !Object.keys(options).includes(option);
     if (!isUnset) throw new TypeError(mismatch);
     warnings.inOptions(topic, `ignoring the inherited option ${mismatch}`);

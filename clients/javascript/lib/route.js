@@ -35,7 +35,7 @@ class Route {
   }
 
   /**
-   * Starts a new round with the initial backoff. The address lost is tried last.
+   * Starts a new round of connection attempts with the initial backoff. `lost`, the last session's address, is tried last.
    * @param {string} lost
    */
   restart(lost) {

@@ -50,7 +50,7 @@ class Run {
   stopping = new Flag();
   /** The running handlers of procedures and events. */
   handlers = new RunningHandlers();
-  /** The open calls, streams and publications, and the readers of jobs. */
+  /** Counts the open calls, streams and publications, and the jobs' iterations of Service.events. */
   requests = new Counter();
   deadlines = new Deadlines();
   /** Set by start. It settles when the service has stopped. @type {Promise<void> | undefined} */
@@ -65,9 +65,12 @@ class Run {
   #served;
   /** @type {Jobs | undefined} */
   #jobs;
-  /** The run that was still stopping when this one started, until this one connects. @type {Run | undefined} */
+  /**
+   * After a restart of the Service, the previous Run if it was still stopping. It is cleared when this Run connects.
+   * @type {Run | undefined}
+   */
   #previous;
-  /** The run that was still stopping when this one started, until it has stopped. @type {Run | undefined} */
+  /** After a restart of the Service, the previous Run for as long as it is still stopping. @type {Run | undefined} */
   #unfinished;
   /** True once a stop has finished waiting for the jobs, if any. */
   #jobsReturned = false;
@@ -170,7 +173,7 @@ class Run {
   }
 
   /**
-   * Calls each worker. The look-up and the calls are one open request, so a stopping service finishes them all.
+   * Calls every callee of a procedure. The look-up and the calls are one open request, so a stopping service finishes them all.
    * @param {Call} call
    */
   async callAll(call) {
@@ -253,11 +256,11 @@ class Run {
     const session = this.connection.session;
     if (!session?.callees.size || session.abilities.roles.dealer?.features?.service_leave !== true) return;
     const { answer } = session.request(CALL, fields({}, 'wamp.service.leave'));
-    await answer.catch(() => {}); // unregistering hands over too, with a longer pause
+    await answer.catch(() => {}); // on failure, the UNREGISTER that follows also activates a standby, though with a longer pause
   }
 
   /**
-   * Returns a session for a handler's call to a procedure that this service has unregistered, or undefined.
+   * Returns an in-process session if a handler calls a procedure that this stopping service has unregistered, or else undefined.
    * @param {string} uri
    * @param {boolean} addressed the call names a worker, which need not be this one
    */

@@ -12,6 +12,7 @@ const { platform } = require('./node/index');
  */
 
 /**
+ * The async context of a running background job.
  * @typedef {object} JobScope
  * @property {import('..').Lease} lease
  * @property {import('./flag').Flag} finish set when the job has to return

@@ -39,7 +39,7 @@ class Service {
   /** The declared subscriptions by match and URI. @type {Map<string, Set<SubscriptionDeclaration>>} */
   #byTopic = new Map();
   #state;
-  /** The latest run, which may be yet to start. */
+  /** The state of the Service's latest start, or of its first one if that is still to come. */
   #run;
   #unsendable = new Throttle((line) => this.#settings.logger.error(line));
 
@@ -269,7 +269,7 @@ class Service {
     } catch (/** @type {any} */ error) {
       const failure = Promise.reject(error);
       if (error?.cause instanceof PayloadError) {
-        // One bad value must not end a process that does not await its publications.
+        // Log an event that cannot be encoded: an unhandled rejection would end a process that does not await publish().
         this.#unsendable.log(`cannot publish to ${topic}: ${error.message}`);
         failure.catch(() => {});
       }
@@ -294,7 +294,7 @@ class Service {
     return waitAny([this.#run.ready, this.#run.stopping]);
   }
 
-  /** @param {api.StopOptions} [options] not checked for other fields: as a listener, stop gets a signal or an event */
+  /** @param {api.StopOptions} [options] unknown fields are allowed, because stop may be used as a signal or event listener */
   async stop(options) {
     const timeout = options?.timeout;
     if (timeout !== undefined && timeout !== 0 && !isDuration(timeout)) {

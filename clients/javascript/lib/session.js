@@ -55,7 +55,7 @@ class Request {
   });
   /** The session has ended, and the router has certainly not executed the request. */
   unsent = false;
-  /** The router has refused the call because the session moves or ends. */
+  /** True if the router has returned the call unexecuted, because the session is ending or moving to another router. */
   handedBack = false;
   /** The details of the router's ERROR. @type {Kwargs | undefined} */
   errorDetails;
@@ -89,13 +89,13 @@ class Session {
   retired = new Flag();
   /** Set when the router announces that it is stopping, and asks the client to move to another router. */
   routerStops = new Flag();
-  /** The last step of the move has begun, so the router would refuse a new request. */
+  /** True once the client has asked the stopping router to complete the move to another router. New requests would be refused. */
   moving = false;
-  /** Delays retried calls until the session is set up. It is active only in the session that follows a move. */
+  /** Delays retried calls until the session is set up. It is active only in the session that replaces one at a stopping router. */
   hold = new Hold();
   /** The program has used this session through Autobahn. */
   shared = false;
-  /** The router has removed an entry of callees or subscribers. */
+  /** Set when the router has revoked a registration or subscription. */
   revoked = new Flag();
   /** Set whenever an invocation is answered, or the session ends. */
   answered = new Flag();
@@ -130,14 +130,14 @@ class Session {
   #watch;
   /** @type {SessionAdapter | undefined} */
   #adapter;
-  /** The session has asked for a lease. */
+  /** True once the session has requested a lease for background jobs. */
   hasJob = false;
 
   /**
    * @param {string} address
    * @param {Record<string, string>} headers
    * @param {Settings} settings
-   * @param {number} [predecessor] the id of the session that moves to this one
+   * @param {number} [predecessor] the id of the session at a stopping router that this one replaces
    */
   constructor(address, headers, settings, predecessor) {
     this.address = address;
@@ -168,7 +168,7 @@ class Session {
   }
 
   /**
-   * Ends a subscription at the router, unless the package or Autobahn has it or is about to get it.
+   * Sends UNSUBSCRIBE, unless this library or the program's Autobahn session still uses the subscription or is subscribing to its topic.
    * @param {string} key its topicKey
    * @param {number} subscription
    */
@@ -182,7 +182,7 @@ class Session {
     return this.#socket.backlog;
   }
 
-  /** Keeps a stream from getting so far ahead of the router that a renewal of the lease would arrive late. */
+  /** Waits for the router to catch up with a stream's partial results, so that a lease renewal is not delayed behind them. */
   async protectLease() {
     if (this.hasJob) await this.#socket.awaitRouter?.();
   }
@@ -215,7 +215,7 @@ class Session {
     this.#leaving = true;
   }
 
-  /** Records that the session has moved. Its open calls go on. */
+  /** Records that a session at another router has replaced this one. Its open calls go on. */
   retire() {
     this.callees.clear();
     this.subscribers.clear();
@@ -366,7 +366,7 @@ class Session {
   }
 
   /**
-   * Handles a message, and reports false if Autobahn may need it.
+   * Handles a received message. It returns false if the message must be passed on to the program's Autobahn session, if any.
    * @param {any[]} message
    * @param {string} data
    */

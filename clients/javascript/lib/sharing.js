@@ -56,7 +56,7 @@ class OpenSubscribes {
 }
 
 /**
- * Returns the key of the subscriptions that share an id.
+ * Returns a map key for a topic and match policy. In one session, subscriptions with the same key get the same id from the router.
  * @param {string} uri
  * @param {string | undefined} match
  */

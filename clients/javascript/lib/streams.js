@@ -1,6 +1,6 @@
 // Reads the partial results of a call.
 //
-// With half of the backlog in use, the session stops reading if it can. A full backlog fails the call.
+// Unread results are queued. When the queue is half full, the session stops reading its socket if it can. A full queue fails the call.
 'use strict';
 const { Backlog } = require('./backlog');
 const { toValue } = require('./calls');

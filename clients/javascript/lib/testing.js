@@ -34,7 +34,7 @@ const MATCHES = ['exact', 'prefix', 'wildcard'];
 class TestRun extends Run {
   /** @type {api.Published[]} */
   published = [];
-  /** Maps each URI to its stand-in handlers, oldest first. @type {Map<string, TestCallee[]>} */
+  /** Maps each URI to the mock handlers that the test has added with standIn, oldest first. @type {Map<string, TestCallee[]>} */
   standIns = new Map();
   /** The history of all topics. A position is the number of events so far. @type {Delivered[]} */
   history = [];

@@ -26,7 +26,7 @@ function chooseProcedure(call, calleesOf, run) {
 }
 
 /**
- * Returns a procedure that answers as FIND_CALLEES does.
+ * Returns a procedure that simulates the router's wamp.registration.find_callees.
  * @param {(uri: string) => TestCallee[]} calleesOf
  * @param {Run} run
  */

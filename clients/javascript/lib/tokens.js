@@ -9,12 +9,12 @@ const { CALL } = require('./messages');
 
 const MIN_PAUSE = 100;
 const MIN_RETRY_PAUSE = 1000;
-// The router cannot decide now, so the same token may pass later.
+// The error of a router that is temporarily unable to verify a token. The same token may be accepted later.
 const UNDECIDED = 'wamp.error.authentication_failed';
 
 /**
- * Presents a fresh token after half of the time that is left. It returns when the session has retired or its token has expired, and at once
- * if the router does not offer renewal.
+ * Sends the router a fresh token after half of the current token's remaining lifetime. It returns when the session is no longer current or
+ * its token has expired, and at once if the router does not offer renewal.
  * @param {Session} session
  */
 async function renewToken(session) {

@@ -39,7 +39,7 @@ class Topic {
   /**
    * @param {string} uri
    * @param {string} match
-   * @param {() => void} onChange is called when the topic has to be opened again, or has become idle
+   * @param {() => void} onChange is called when the topic needs a new SUBSCRIBE, or is no longer used
    */
   constructor(uri, match, onChange) {
     this.uri = uri;
@@ -180,7 +180,10 @@ class Topic {
     }
   }
 
-  /** Unsubscribes until the only handler has room again, and reports whether it has done so. */
+  /**
+   * Unsubscribes while the queue of the topic's only handler is full, and reports whether it has done so. The missed events are later
+   * fetched from the history.
+   */
   #pauseIfBehind() {
     const [subscription] = this.subscriptions;
     if (this.subscriptions.size !== 1 || !subscription.full || !subscription.position) return false;

@@ -34,7 +34,7 @@ class WaitQueue {
     void Promise.resolve().then(() => this.#waiting.delete(sequence));
   }
 
-  /** Wakes the requests in the order of their sequence numbers. */
+  /** Wakes the requests that wait for a session, in the order in which they were made. */
   wake() {
     for (const [, woken] of [...this.#waiting].sort(([a], [b]) => a - b)) woken.set();
   }

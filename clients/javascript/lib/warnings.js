@@ -56,7 +56,7 @@ class Warnings {
   }
 
   /**
-   * Warns of a result that is sent as its fields, although it may be meant as a stream.
+   * Warns that a handler's async iterable is sent as a plain object, although it may be meant as a stream.
    * @param {string} uri
    */
   inIterable(uri) {

@@ -30,7 +30,11 @@ class Watch {
   #quiet = 0;
   /** When the page last ran, by the wall clock. Other clocks can stop while the computer sleeps. */
   #awake = Date.now();
-  /** The timeout for the probe after a sleep. It is a separate timer, because a hidden tab delays intervals more. @type {any} */
+  /**
+   * The timeout of the request that checks the connection after the page was suspended. It is a separate timer, because a hidden tab delays
+   * intervals more.
+   * @type {any}
+   */
   #probeTimer;
 
   /**

@@ -1,4 +1,4 @@
-"""Calls one worker of a pool by its instance name, or each worker.
+"""Calls one specific callee of a shared registration (a worker of a pool) by its instance name, or all of them.
 
 The router lists the workers, and each then gets a call that names its session. docs/wamp.md has the protocol.
 """
@@ -41,14 +41,14 @@ def check_call_all_hash(transaction_hash: str | None) -> None:
 
 
 async def call_instance(call: Call, connection: Connection) -> Any:
-    """Looks up the worker that call.instance names, calls it, and returns the result."""
+    """Looks up the callee whose instance name is call.instance, calls it, and returns the result."""
     [callee] = await _find_callees(call, connection)
     call.address(callee["session"])
     return await call.perform(connection, _never_local)
 
 
 async def call_all(call: Call, connection: Connection, convert: Callable[[Any], Any]) -> list[Outcome]:
-    """Performs a copy of a call for each worker. convert is applied to each result, and may raise CallError."""
+    """Sends a copy of call to every callee. convert is applied to each result, and may raise CallError."""
 
     async def call_worker(instance: str, session: int) -> Outcome:
         try:
@@ -78,4 +78,4 @@ async def _find_callees(call: Call, connection: Connection) -> list[dict[str, An
 
 
 def _never_local(uri: str) -> None:
-    """Returns no local session, so the call goes to a router: this process may not be the addressed worker."""
+    """Returns None, so that the call goes to a router and never runs in-process: it may target another callee."""

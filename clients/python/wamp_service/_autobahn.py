@@ -13,7 +13,7 @@ from autobahn.wamp.types import CallResult
 from . import _json
 from ._errors import INVALID_PAYLOAD
 
-# Autobahn passes these to CallResult beside the keyword arguments of a result.
+# The keyword names that Autobahn itself passes to CallResult. A result's own keyword arguments would collide with them.
 _RESULT_DETAILS = dict.fromkeys(["callee", "callee_authid", "callee_authrole", "forward_for"])
 
 

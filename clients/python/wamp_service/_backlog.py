@@ -11,13 +11,13 @@ Tag = TypeVar("Tag")
 DEFAULT_LIMIT = 64 << 20
 # The bytes added to the size of each queued message, so that the number of tiny messages is bounded too.
 _OVERHEAD = 256
-# A decoded message can take 30 times its size. So only this share of the limit is kept decoded, which spares a reader
-# that keeps up the second decoding.
+# A decoded message can take 30 times its encoded size. So queued messages stay decoded only up to this fraction of the
+# queue's size limit. Further ones are kept as bytes, and decoded again when they are read.
 _DECODED_SHARE = 1 / 64
 
 
 class Backlog(Generic[Tag]):
-    """Messages that wait for the program, each with a tag. The limit is for the sum of their sizes in bytes."""
+    """A queue of unread messages, each with a tag of metadata. limit bounds their total size in bytes."""
 
     def __init__(self, limit: int) -> None:
         self.limit = limit

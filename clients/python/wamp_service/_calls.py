@@ -42,7 +42,8 @@ ADDRESSED_CALLS = "x_addressed_calls"
 _FINAL_IF_ADDRESSED = (NO_SUCH_PROCEDURE, NO_AVAILABLE_CALLEE, FEATURE_NOT_SUPPORTED)
 _FIRST_BACKOFF = 0.02
 _MAX_BACKOFF = 0.5
-# The minimum remaining seconds for a retry. With less, a less informative timeout would replace the router's refusal.
+# A call is retried only if at least this many seconds remain. Otherwise the retry would time out, and hide the more
+# informative error of the previous attempt.
 _MIN_ATTEMPT = 0.1
 # The router's timeout error says whether the call was executed. To let it arrive, the local timer fires later: by a
 # quarter of the timeout, but at most by this many seconds.
@@ -84,12 +85,15 @@ class Call:
         self._deadline: float | None = None
         self._timer: asyncio.TimerHandle | None = None  # times out the current attempt
         self._open: tuple[Session | LocalSession, Request] | None = None  # the attempt that is under way
-        self._ending: Session | None = None  # the moving or ended session that returned the last attempt unexecuted
-        self._prefix: object = None  # the detail x_prefix of the ERROR that returned the attempt; see _hold
+        # The session of the last attempt, if it is closing and has returned the call unexecuted. The retry avoids it.
+        self._ending: Session | None = None
+        # The URI prefix of the pattern registration that the call matched, from the detail x_prefix of the last ERROR.
+        # After a change of router, later calls with this prefix queue behind this call. See _hold.
+        self._prefix: object = None
         self._backoff = _FIRST_BACKOFF
 
     async def perform(self, connection: Connection, local: Callable[[str], LocalSession | None]) -> Any:
-        """Returns the result. An attempt goes to the routers unless local returns a session for its URI."""
+        """Makes the call and returns its result. An attempt runs in-process if local(uri) returns a session."""
         with _traces.sending(self.uri, "CLIENT", connection.address) as trace, waiting_for(self._transaction_hash):
             options: dict[str, Any] = {"transaction_hash": self._transaction_hash, **self._options, **trace}
             if self.on_progress:
@@ -134,8 +138,9 @@ class Call:
     ) -> Any:
         """Makes attempts until one succeeds or no retry is allowed, and returns the result.
 
-        Without a timeout, retries end DEFAULT_TIMEOUT after the first failure. A move to another router is not a
-        failure, and time spent in a session that returns the call unexecuted extends that limit.
+        Without a timeout, retries end DEFAULT_TIMEOUT after the first failure. A planned move to another router is not
+        a failure. If an attempt waits at a router, and comes back unexecuted because the session is closing, its
+        waiting time is added to the time for retries.
         """
         self.begin()
         retry_until = self._deadline
@@ -185,7 +190,7 @@ class Call:
 
     async def _attempt(self, session: Session | LocalSession, options: dict[str, Any]) -> Any:
         self._ending = None
-        # A router without this feature would ignore the option and choose a callee itself.
+        # A router without x_addressed_calls would ignore the option x_callee and choose a callee itself.
         if self._addressed and session.abilities.get(ADDRESSED_CALLS) is not True:
             text = "the router cannot call a certain worker: that needs wamp-router 0.10.0"
             raise CallError(FEATURE_NOT_SUPPORTED, [text], not_executed=True)
@@ -202,7 +207,8 @@ class Call:
                     self._ending = session
                     self._prefix = (request.error_details or {}).get("x_prefix")
                     if session.abilities.get(ADDRESSED_CALLS) is not True:
-                        # Routers before 0.10.0 send no prefix, so any URI may belong to the procedure.
+                        # Routers before 0.10.0 do not send the URI prefix of the pattern registration that a returned
+                        # call has matched. Assume the empty prefix, so that no later call overtakes this one.
                         self._prefix = ""
                 raise
             except asyncio.CancelledError:

@@ -37,7 +37,7 @@ _REPLACED = 1  # set by the child while it has another handler for SIGTERM
 
 @dataclasses.dataclass
 class _Handlers:
-    """The handlers of SIGTERM."""
+    """The parent's SIGTERM handlers from before and during Service.run."""
 
     original: Any = signal.SIG_DFL  # the handler that was installed before Service.run
     of_loop: Any = None  # installed by the event loop of run, and None before the first run
@@ -46,7 +46,7 @@ class _Handlers:
 class _Fork(threading.local):
     """The per-thread state of a fork in progress."""
 
-    shield: "_Shield | None" = None  # None unless multiprocessing forks
+    shield: "_Shield | None" = None  # the child's SIGTERM handler; None unless multiprocessing forks
     mask: set[int] | None = None  # the thread's signal mask, if it has to be restored
 
 
@@ -62,7 +62,7 @@ class _Shield:
         self._child = 0  # the pid of the only process that may use the flags, which its own forks inherit too
 
     def install(self) -> None:
-        """Makes the shield the handler of this process, and tracks whether the process replaces it."""
+        """Installs this object as the process's SIGTERM handler, and tracks whether the process replaces it."""
         self._child = os.getpid()
         signal.signal(signal.SIGTERM, self)
         set_handler = _signal.signal  # signal.signal calls this function, however the program has imported it
@@ -76,7 +76,7 @@ class _Shield:
         _signal.signal = set_and_track
 
     def __call__(self, *_: object) -> None:
-        # A handler that has replaced the shield may call it as its predecessor.
+        # The child may have installed its own SIGTERM handler that chains to this one. The process must not end then.
         if os.getpid() == self._child and self.flags[_TERMINATED] and not self.flags[_REPLACED]:
             signal.signal(signal.SIGTERM, _handlers.original)
             signal.raise_signal(signal.SIGTERM)
@@ -134,7 +134,9 @@ def _sets_with_sigterm(pid: int) -> set[str]:
 
 
 def shield_children(original: Any) -> None:
-    """Installs a _Shield in each child that multiprocessing forks while the current SIGTERM handler is set.
+    """Makes multiprocessing's forked children ignore SIGTERM unless Process.terminate sends it.
+
+    This applies while the parent's current SIGTERM handler is set.
 
     original is the handler that preceded the current one.
     """

@@ -31,7 +31,8 @@ _LEAVE_TIMEOUT = 2.0
 # The last requests of a stopping service wait this long for a session: enough to change to another router.
 _FINISHING_TIMEOUT = 2.0
 _SILENCE_WITH_HEARTBEATS = 2.0
-# A router without heartbeats is silent for as long as a large message to it is under way.
+# The default seconds after which a silent router counts as dead, if it sends no heartbeats. It is long, because such a
+# router is silent while it receives a large message.
 _SILENCE_WITHOUT_HEARTBEATS = 30.0
 _FIRST_BACKOFF = 0.05
 _MAX_BACKOFF = 1.0
@@ -43,7 +44,7 @@ Connect = Callable[[Settings, Serve, OnDown], "Connection"]
 
 
 class Connection:
-    """Connects and reconnects. It runs serve in each session, and cancels it when that is no longer current."""
+    """Connects and reconnects. It runs the callback serve in each session, until that session is no longer current."""
 
     def __init__(self, settings: Settings, serve: Serve, on_down: OnDown) -> None:
         self._settings = settings
@@ -54,17 +55,19 @@ class Connection:
         self._first_timeout = settings.redial_after if any_order else max(settings.redial_after, _MAX_CONNECT_TIMEOUT)
         self._connect_timeout = self._first_timeout
         self._backoff = _FIRST_BACKOFF
-        self._lost: str | None = None  # the address of the last session that was stable or has moved
-        self._round: list[str] = []  # the addresses that this round has yet to try
+        # The address of the last session that was stable or has left a stopping router. A reconnect tries it last.
+        self._lost: str | None = None
+        self._round: list[str] = []  # the addresses yet to try in this round of connection attempts
         self._session: Session | None = None  # the current session, or the last one
-        self._successor: Session | None = None  # the joined session that becomes current after a move
+        # The session at another router that will replace the current one, whose router is stopping.
+        self._successor: Session | None = None
         self._watched: dict[Session, asyncio.Task[None]] = {}  # maps each open session to its _watch task
         # Maps the sequence number of each waiting request to the future that wakes it.
         self._waiting: dict[int, asyncio.Future[None]] = {}
         self.sequence_numbers = itertools.count(1)  # orders requests; a retry keeps its number
         self._finishing = False
         self._leaving = False
-        self._logged: dict[str, str] = {}  # the last failure of each address since the last session
+        self._logged: dict[str, str] = {}  # maps each address to its last logged failure since the last session
         # Maps each address whose last attempt ended in a refused log-in to the error URI.
         self._refusals: dict[str, str] = {}
         self._failure = "no router has answered yet"
@@ -220,7 +223,7 @@ class Connection:
                 failure = f"no answer from {address}"
                 if self._settings.proxy:
                     failure += f" through {self._settings.proxy}"
-                # The timeout grows, so that a slow network can connect too.
+                # Increase the connect timeout for the next attempt, in case the network is slow.
                 longer = min(1.5 * self._connect_timeout, _MAX_CONNECT_TIMEOUT)
                 self._connect_timeout = max(self._connect_timeout, longer)
             except Exception as error:
@@ -237,7 +240,7 @@ class Connection:
     async def _join(self, address: str, old: Session | None) -> Session:
         """Makes one attempt to connect and log in. The returned session has either joined or ended."""
         headers = self._settings.headers
-        # The function runs outside the connect timeout, because a token issuer may need longer.
+        # The program's headers function runs outside the connect timeout, because a token issuer may need longer.
         if callable(headers):
             headers = await fetch_headers(headers, _JOIN_TIMEOUT)
         session = Session(self._settings, address, old.session_id if old else None)
@@ -265,7 +268,7 @@ class Connection:
         return protocol
 
     async def _run_session(self, session: Session) -> None:
-        """Makes a session current, and returns when it has ended or moved."""
+        """Makes a session current, and returns when it has ended or a session at another router replaces it."""
         if self._leaving:
             return
         log.info("connected to %s", session.address)
@@ -277,7 +280,8 @@ class Connection:
         self._successor = None
         work = [self._serve(session), self._move(session), renew_token(session, self._settings.login)]
         tasks = [asyncio.create_task(coroutine) for coroutine in work]
-        # Wake requests after creating the tasks, so that serve can end an unneeded Hold before a call waits in it.
+        # Wake the waiting requests after creating the tasks. serve then runs first, and if the session needs no setup,
+        # it lifts the delay of retried calls before any call waits.
         self._wake()
         try:
             await session.retired.wait()
@@ -287,8 +291,8 @@ class Connection:
 
     async def _move(self, old: Session) -> None:
         await old.router_stops.wait()
-        # A session that the program uses through Autobahn does not move. Autobahn would report it as open, long after
-        # its handlers and testaments had ended.
+        # A session that the program uses through Autobahn does not move to another router. Autobahn would report it as
+        # open, long after its handlers and testaments had ended.
         if old.shared:
             return
         self._begin_round(old.address)
@@ -300,7 +304,7 @@ class Connection:
             await old.ask("wamp.session.move")
             old.retire()
         except CallError:
-            old.moving = False  # the move has failed; the successor takes over when the old session ends
+            old.moving = False  # the change of router has failed; the new session takes over when the old ends
             self._wake()
 
     async def _watch(self, session: Session) -> None:

@@ -57,7 +57,7 @@ def _restore(kind: type[CallError], args: tuple[Any, ...]) -> CallError:
 
 
 class SessionLostError(CallError):
-    """The session ended before the answer. A callee can send the same URI, but cannot cause this class."""
+    """The session ended before the answer. The same URI from a callee results in a plain CallError."""
 
     def __init__(self, cause: str, not_executed: bool) -> None:
         super().__init__(SESSION_LOST, [cause], not_executed=not_executed)

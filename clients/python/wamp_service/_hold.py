@@ -5,8 +5,8 @@ wait for the setup. Later calls of the same procedures queue behind the retries,
 request is delayed, since a step may depend on it. A call that cannot wait any longer releases itself and all earlier
 calls, which keeps their order.
 
-The retries from a router before 0.10.0 have the empty prefix, so a later call of another URI may or may not belong to
-their procedure. Such a call releases the retries and follows them: it neither waits for a step nor overtakes them.
+Routers before 0.10.0 do not say which pattern registration a returned call has matched, so a later call of any URI may
+match the same one. Such a call releases the retries and follows them: it neither waits for a step nor overtakes them.
 """
 
 import asyncio
@@ -16,11 +16,11 @@ from collections import Counter, deque
 from contextvars import ContextVar
 
 _MAX_HOLD = 1.0
-# A call waits at most this part of its remaining timeout.
+# A call waits for the setup of a new session for at most this fraction of its remaining timeout.
 _MAX_SHARE = 0.25
 
-# In a step of on_session, the Hold that the step's calls bypass. Tasks that the step starts inherit the value, and may
-# outlast that Hold's session.
+# Set inside an on_session callback, whose calls must not wait for the session's setup. The value is the queue that they
+# bypass. Tasks that the callback starts inherit the value, and may outlast that queue's session.
 _exempt_from: ContextVar["Hold | None"] = ContextVar("exempt_from", default=None)
 
 
@@ -37,7 +37,7 @@ class Hold:
         self._until = time.monotonic() + _MAX_HOLD
 
     def end(self) -> None:
-        """Releases all calls."""
+        """Lets all waiting calls proceed, and stops delaying new ones."""
         self._until = -math.inf
         while self._waiters:
             self._release_oldest()
@@ -47,7 +47,10 @@ class Hold:
         _exempt_from.set(self)
 
     def delays(self, uri: str, handed_back: bool) -> bool:
-        """Reports whether a call has to wait. handed_back is true if the previous session returned it unexecuted."""
+        """Reports whether a call has to wait for the session's setup.
+
+        handed_back is true if the previous session returned it unexecuted.
+        """
         if handed_back and time.monotonic() < self._until:
             return True
         if not self._uris or _exempt_from.get() is self:

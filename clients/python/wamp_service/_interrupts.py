@@ -16,7 +16,7 @@ from ._tasks import running_loop
 
 
 def run_resuming(main: Coroutine[Any, Any, None], resumes: Callable[[KeyboardInterrupt], bool]) -> None:
-    """Does what asyncio.run does, but goes on after a task's KeyboardInterrupt if resumes returns true."""
+    """Like asyncio.run, but continues after a task's KeyboardInterrupt if the callback `resumes` returns true."""
     # A library such as nest_asyncio replaces asyncio.run, and the program then relies on that library's loop.
     if running_loop() or asyncio.run is not asyncio.runners.run:
         asyncio.run(main)

@@ -27,10 +27,10 @@ _USABLE_SHARE = 0.9
 _RESTART_PAUSE = 1.0  # seconds before restarting a job that has returned by itself
 _FIRST_BACKOFF = 0.5
 _MAX_BACKOFF = 30.0
-# The maximum backoff after a run longer than _MAX_BACKOFF. It gives routers time to move a pool's job to another
-# worker.
+# The maximum seconds before restarting a job that has failed after running longer than _MAX_BACKOFF. The pause lets
+# routers give the job to another instance of a load-balanced service.
 _LONG_RUN_BACKOFF = 2.0
-_STABLE_RUN = 300.0  # a run of more seconds than this resets the backoff
+_STABLE_RUN = 300.0  # a job that has run for more seconds than this gets its restart backoff reset
 _REFUSED_PAUSE = 0.5  # seconds to wait after a failed lease request
 _RECALLED_PAUSE = 0.05  # seconds to wait after a lease that had to be released as soon as it was granted
 
@@ -129,12 +129,14 @@ class Jobs:
         self._threads = Threads(len(jobs), "wamp-job")  # a separate pool, so that busy handlers do not delay a job
         self._session: Session | None = None
         self._session_changed = asyncio.Event()
-        self._leaseless: dict[Procedure, CallError] = {}  # maps each procedure that has no lease to the router's error
+        # Maps each procedure for which the router has no lease to grant to the error of the lease request.
+        self._leaseless: dict[Procedure, CallError] = {}
         # True if a job has failed since the last lease request. The next request reports that for the service's status.
         self._failed = False
         self._refusal = ""  # the error URI of the last logged refusal of the lease
         self._progress = Progress()
-        self._awaited: Procedure | None = None  # the unregistered procedure for which the jobs wait
+        # The procedure that must be registered before the jobs can request their lease.
+        self._awaited: Procedure | None = None
 
     def set_session(self, session: Session | None) -> None:
         """Sets the session for lease requests, once the router has answered its registrations. None clears it."""
@@ -160,7 +162,7 @@ class Jobs:
         self._threads.close()
 
     def _candidates(self, session: Session) -> list[Procedure]:
-        """Returns the procedures that may have a lease.
+        """Returns the procedures through which the jobs may be able to get their service's lease.
 
         A procedure is omitted only if the router has said it has none.
         """
@@ -205,7 +207,7 @@ class Jobs:
                 await wait_any(self._stopping, timeout=_RECALLED_PAUSE)
 
     def _has_next(self, session: Session, procedure: Procedure) -> bool:
-        """Reports whether the router has just said that a procedure has no lease, and another one may have one."""
+        """Reports whether the router has no lease for procedure, and another procedure remains to be tried."""
         if procedure not in self._leaseless:
             return False
         candidates = self._candidates(session)
@@ -288,7 +290,10 @@ class Jobs:
             lease._lose()
 
     async def _request(self, session: Session, procedure: Procedure) -> _Grant | None:
-        """Takes or renews the lease. The router answers at a change, or after a fifth of the lease's duration."""
+        """Takes or renews the lease.
+
+        The router answers when the lease's state changes, or after a fifth of the lease's duration.
+        """
         session.has_job = True
         sent = time.monotonic()
         try:
@@ -299,7 +304,7 @@ class Jobs:
             if error.error == INVALID_ARGUMENT:
                 self._leaseless[procedure] = error
                 self._chosen = None
-            elif not session.router_stops.is_set():  # a refusal is expected during a move, which unregisters
+            elif not session.router_stops.is_set():  # a stopping router removes the registrations, so it may refuse
                 self._log_refusal(error)
             return None
         self._refusal = ""

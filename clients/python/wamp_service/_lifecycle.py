@@ -21,7 +21,8 @@ from ._sync_streams import close_abandoned_streams
 Result = TypeVar("Result")
 
 _lifecycles: "weakref.WeakSet[Lifecycle]" = weakref.WeakSet()
-# The runs of a parent process. They are kept, because their finalizers would use the parent's event loop.
+# The Run objects that this process has inherited through a fork. They are kept, because their finalizers would use the
+# parent's event loop.
 _inherited: list[Run] = []
 _forking = threading.Lock()
 

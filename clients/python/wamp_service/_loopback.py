@@ -49,7 +49,8 @@ class _Stored:
 class _Callee:
     """A registered callee.
 
-    All stand-ins share one session, so calls to a specific worker use the registration id as the session id.
+    All of the test's mock handlers share one session, so calls to a specific callee use the registration id as the
+    session id.
     """
 
     session: Session
@@ -104,7 +105,7 @@ class Router:
     def register(self, session: Session, key: _Key, instance: str) -> int:
         """Registers a callee and returns the registration id.
 
-        It replaces the earlier callees of key, except stand-ins with other instance names.
+        It replaces the earlier callees of key, except mock handlers with other instance names.
         """
         others = [each for each in self._callees.get(key, []) if each.session is session and each.instance != instance]
         callee = _Callee(session, next(self._ids), instance)

@@ -46,7 +46,7 @@ class _Signals:
         # The signal handlers in effect unless the program installs its own. None of them raises KeyboardInterrupt.
         self._own_handlers: list[Any] = []
         self._interrupt: KeyboardInterrupt | None = None  # the first KeyboardInterrupt that has ended a task
-        self._overdue = False  # no signal has followed _interrupt
+        self._overdue = False  # true if no signal has arrived in time to explain the KeyboardInterrupt
         self._loop: asyncio.AbstractEventLoop | None = None
 
     def install(self) -> None:
@@ -72,7 +72,9 @@ class _Signals:
             _prepare_for_forks(original)
 
     def on_interrupt(self, interrupt: KeyboardInterrupt) -> bool:
-        """Reports whether the event loop goes on, which it does unless the program handles a signal itself.
+        """Handles a task's KeyboardInterrupt, and reports whether the event loop should continue.
+
+        It should, unless the program handles a signal itself.
 
         A child's error can arrive before the event loop has seen the signal, so the signal gets a moment to follow.
         """
@@ -230,7 +232,7 @@ def _prepare_for_forks(original: Any) -> None:
 
         shield_children(original)
     except (ImportError, AttributeError, NotImplementedError) as error:
-        # Keeps a child's signals from stopping the worker.
+        # Keeps a signal to a forked child from reaching the parent's event loop and stopping the service.
         os.register_at_fork(after_in_child=lambda: signal.set_wakeup_fd(-1))
         log.warning(
             "with this Python, terminate cannot end a forked child, and a Pool can hang (%s); "

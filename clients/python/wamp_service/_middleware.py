@@ -109,7 +109,8 @@ class Chain:
             return await _resume_async(generator, error)
         if not in_thread:
             return _resume(generator, error)
-        # After a stream, this step waits for a thread permit. A cancellation must not skip the hook's cleanup then.
+        # A streaming handler has released its thread permit, so resuming the hook has to wait for a new one. A
+        # cancellation must not skip the hook's cleanup then.
         step = asyncio.create_task(self._worker.run(functools.partial(_resume, generator, error)))
         return bool(await uninterrupted(step))
 

@@ -116,7 +116,10 @@ def _dump_with_base64(model: Any) -> Any:
 
 
 def _with_changes(written: Any, plain: Any, own: Any) -> Any:
-    """Applies to written the differences between plain (pydantic's model_dump) and own (the program's override)."""
+    """Returns `written` with the changes that the program's override of model_dump makes.
+
+    `plain` is the output of pydantic's model_dump, and `own` is that of the override.
+    """
     if own == plain:
         return written
     values = (written, plain, own)

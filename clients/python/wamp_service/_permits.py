@@ -24,10 +24,11 @@ _STALL = 2.0
 _LONG_WAIT = 3.0
 _WARNING_INTERVAL = 60.0
 
-# The permit claims of the threads that are blocked on the code in the current context, innermost last.
+# One entry for each handler thread that is blocked until the current code finishes, innermost last. The current code
+# may borrow such a thread's permit to run.
 _waiting: contextvars.ContextVar[tuple["Claim", ...]] = contextvars.ContextVar("wamp_service_waiting", default=())
-# Maps a transaction hash to the value of _waiting for each open call that blocks a thread. Nested calls can share a
-# hash.
+# Maps the transaction hash of each open call to the handler threads that are blocked on it, so that a callee in this
+# process can borrow a permit. The value is a list, because nested calls can share a hash.
 _awaited: dict[str, list[tuple["Claim", ...]]] = {}
 
 
@@ -47,12 +48,13 @@ class _Queue:
 
 
 class Claim:
-    """The claim to a thread permit for one run of a function: first queued, then admitted, then ended."""
+    """One function's request for a permit to run in the thread pool: first queued, then admitted, then ended."""
 
     def __init__(self, permits: "Permits", owner: object) -> None:
         self.permits = permits
         self.owner = owner
-        self.loan = _Queue(1)  # lends this claim's permit to the callees that its function waits for
+        # While the function is blocked on a call, a callee in this process borrows its permit from this queue.
+        self.loan = _Queue(1)
         self.source: _Queue | None = None  # the queue that granted the permit; None while no permit is held
         self.admitted = asyncio.Event()
         self.queued_at = 0.0
@@ -81,7 +83,7 @@ class Claim:
             source.release()
 
     def enter_thread(self, outer: tuple["Claim", ...]) -> None:
-        """Records that calls from the current context block this claim's thread, and the threads of outer."""
+        """Records which threads a call from the current context blocks: this function's, and those in `outer`."""
         _waiting.set((*outer, self))
 
     def _dequeue(self) -> None:
@@ -99,7 +101,7 @@ class StreamLender(Claim):
 
     def __init__(self, reader: Claim) -> None:
         super().__init__(reader.permits, reader.owner)
-        self.source = reader.source  # Permits.request ignores a lender without a source
+        self.source = reader.source  # only a holder of a permit can lend it
         self.loan.free = 0
 
     @classmethod
@@ -136,14 +138,14 @@ class Permits:
 
     def __init__(self, limit: int) -> None:
         self.running: set[Claim] = set()
-        self.changed = 0.0  # the monotonic time at which a claim was last admitted or ended
+        self.changed = 0.0  # the monotonic time at which a permit was last granted or released
         self._shared = _Queue(limit)
-        # Maps each handler to its queue for a spare permit.
+        # Maps each handler to its queue for an extra permit beyond the limit, which is granted to break a deadlock.
         self._spare: dict[object, _Queue] = collections.defaultdict(lambda: _Queue(0))
         self._has_spares = limit > 1
         self._timer: asyncio.TimerHandle | None = None
         self._limit = limit
-        self._watching = False  # _watch_waits is scheduled
+        self._watching = False  # true while the periodic check that logs long waits is scheduled
 
     def request(self, owner: object, outer: tuple[Claim, ...]) -> Claim:
         """Returns an admitted or queued claim to a permit, which the caller must end.

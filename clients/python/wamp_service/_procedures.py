@@ -82,7 +82,8 @@ class _Execution:
         self.task: asyncio.Task[None]
         self.worker: Worker | None = None  # set when the handler begins
         self.streaming = False
-        self.timer: asyncio.TimerHandle | None = None  # ends the grace period
+        # Cancels a handler that runs too long after its session has ended.
+        self.timer: asyncio.TimerHandle | None = None
         self._grace_period = grace_period
 
     def interrupt(self, session_ended: bool) -> None:

@@ -5,10 +5,11 @@ from collections.abc import Callable
 
 Entry = dict[str, object]
 
-# The seconds for which a gap in the events is reported. Routers show it that long, and after a reconnect the new router
-# has no record of it.
+# For how many seconds lease requests keep reporting that a job may have missed events. Routers show such a gap that
+# long, and after a reconnect the new router has no record of it.
 _GAP_REPORTED_FOR = 300
-# The maximum entries in a report. Routers ignore further ones, and a lease request must stay small.
+# The most topics whose reading progress a lease request reports. Routers ignore further ones, and a lease request must
+# stay small.
 _MAX_ENTRIES = 32
 
 

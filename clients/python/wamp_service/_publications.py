@@ -71,7 +71,9 @@ class PublishOptions(Options):
             for name, values in (getattr(self, field) or {}).items():
                 options[prefix + name] = values
         if self.eligible_attributes and not all(self.eligible_attributes.values()):
-            options["eligible_authid"] = []  # routers ignore an empty list for a name that the realm does not declare
+            # An empty list must reach no subscriber, but routers ignore it if the realm does not declare the attribute.
+            # An empty eligible_authid always applies.
+            options["eligible_authid"] = []
         return options
 
     @staticmethod
@@ -90,7 +92,7 @@ _ATTRIBUTE_PREFIXES = {"eligible_attributes": "eligible_", "exclude_attributes":
 
 
 def attribute_in(option: str) -> str | None:
-    """Returns the attribute by which an option of PUBLISH selects subscribers, or None."""
+    """Returns NAME for a PUBLISH option eligible_NAME or exclude_NAME that selects by attribute, or else None."""
     verb, _, name = option.partition("_")
     if verb not in ("eligible", "exclude") or name in ("", "authid", "authrole") or option == "exclude_me":
         return None

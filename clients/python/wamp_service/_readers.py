@@ -1,4 +1,4 @@
-"""Lets a job read a topic from a position.
+"""Lets a background job read a topic's events, starting at a saved position in the topic's history.
 
 Each Reader has a session of its own. The service's session could not start a topic at another position than its
 handlers do, and would not get the events that the service itself publishes.
@@ -38,7 +38,7 @@ class Reader(Inbox):
         self._arrived = asyncio.Event()
         self._changed = asyncio.Event()
         self._error: CallError | None = None
-        self._received_any = False  # the router has sent an event or notice
+        self._received_any = False  # true once the router has sent an event, a history position or a gap notice
         self._settled = False  # true while no SUBSCRIBE or UNSUBSCRIBE is due
         self._waiting = False  # the job waits for an event
         self._match = match
@@ -86,7 +86,10 @@ class Reader(Inbox):
             await cancel(connecting)
 
     async def next(self) -> Event | None:
-        """Returns the next event or notice, or None when the job has to return."""
+        """Returns the next event, or notice of a gap or history position.
+
+        It returns None when the job has to return.
+        """
         if self._current_event:
             self._handled = self._current_event.position or ""
             self._current_event = None

@@ -1,4 +1,4 @@
-"""Logs the values that a handler refuses, at a bounded rate."""
+"""Logs the calls and events whose arguments do not fit their handler, at a bounded rate."""
 
 import math
 import time

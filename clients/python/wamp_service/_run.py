@@ -64,7 +64,7 @@ class Declarations:
 
 
 class Run:
-    """All state that belongs to an event loop. A Service has a new Run for each start."""
+    """The connection, handlers and jobs of a started Service, bound to one event loop. Each start uses a new Run."""
 
     def __init__(
         self, settings: Settings, declared: Declarations, current: ContextVar[Any], connect: Connect = Connection
@@ -250,11 +250,11 @@ class Run:
         """Asks the router for a handover, and waits until a standby is active. Without one, it returns at once."""
         session = self.connection.session
         if session and session.callees and session.dealer_has("service_leave"):
-            with contextlib.suppress(CallError):  # unregistering hands over too, with a longer pause
+            with contextlib.suppress(CallError):  # on failure, UNREGISTER also activates a standby, but later
                 await session.ask("wamp.service.leave")
 
     def _local_session(self, uri: str) -> LocalSession | None:
-        """Returns a session for a handler's call to a procedure that this service has unregistered, or None."""
+        """Returns an in-process session if a handler calls a procedure that this stopping service has unregistered."""
         if not self._unregistered:
             return None
         outer = self.runtime.current.get()
@@ -321,7 +321,7 @@ class Run:
                 stepping.cancel()  # not awaited: a step in a thread must not delay the next session
 
     async def _run_steps(self, session: Session) -> None:
-        """Runs the steps of on_session in their order, and repeats one that fails."""
+        """Runs the on_session callbacks in order, and retries any that fails."""
         session.hold.exempt_context()
         for step in self._declarations.steps:
             backoff = _FIRST_BACKOFF

@@ -87,14 +87,15 @@ class Session(ApplicationSession):
         self._last_call = math.inf
         self._last_publication = math.inf
         self.max_message_size = settings.max_message_size  # WELCOME may lower it
-        self.has_job = False  # the session has asked for a lease
+        self.has_job = False  # true once the session has requested a lease for background jobs
         self.protocol: Protocol  # assigned just before the event connected is set
         self.connected = asyncio.Event()
         self.joined = asyncio.Event()
-        self.router_stops = asyncio.Event()  # the router has asked the session to move
-        self.moving = False  # the last step of the move has begun
-        self.hold = Hold()  # delays retried calls; active only in the session that follows a move
-        self.retired = asyncio.Event()  # the session has moved or ended, and takes no more requests
+        self.router_stops = asyncio.Event()  # set when a stopping router asks the client to move to another router
+        self.moving = False  # true once the client has asked the stopping router to complete the move to another router
+        # Delays retried calls until this session is set up, if it replaces a session at a stopping router.
+        self.hold = Hold()
+        self.retired = asyncio.Event()  # set when the session is replaced or has ended, and takes no more requests
         self.ended = asyncio.Event()
         self.refusal: str | None = None  # the URI with which the router has refused the log-in
         self.cause = ""  # why the session has ended
@@ -104,13 +105,13 @@ class Session(ApplicationSession):
         # Maps each open invocation's id to the function that interrupts its handler. The argument is true at the end of
         # the session, and false for an INTERRUPT.
         self.interrupts: dict[int, Callable[[bool], object]] = {}
-        self.revoked = asyncio.Event()  # the router has removed an entry of callees or subscribers
+        self.revoked = asyncio.Event()  # set when the router has revoked a registration or subscription
 
     def dealer_has(self, feature: str) -> bool:
         return self.abilities["roles"].get("dealer", {}).get("features", {}).get(feature) is True
 
     def has_handed_back(self, request: Request, error: CallError) -> bool:
-        """Reports whether a call was not executed because the session moves or ends."""
+        """Reports whether the router returned a call unexecuted, because the session is ending or being replaced."""
         # Routers send this detail from 0.9.0 on.
         marked = (request.error_details or {}).get("x_handed_back") is True
         refused = error.error == UNAVAILABLE and (marked or self.moving)
@@ -199,7 +200,7 @@ class Session(ApplicationSession):
                 self.send(_json.ERROR, msg.request, _json.fields({}, INVALID_ARGUMENT, [text]))
 
     def retire(self) -> None:
-        """Marks the session as moved. It gets only the answers to its open calls from now on."""
+        """Marks the session as replaced by one at another router. It then gets only the answers to its open calls."""
         self.callees.clear()
         self.subscribers.clear()
         self.retired.set()
@@ -301,7 +302,7 @@ class Session(ApplicationSession):
             return True
 
     def _receive(self, msg: Message, data: bytes) -> bool:
-        """Handles a message for the package, and reports false for one that Autobahn needs."""
+        """Handles a received message before Autobahn sees it. It returns false if Autobahn must handle the message."""
         kind = msg[0]
         if kind in _ANSWERS and msg[1] in self._requests:
             self._answer(self._requests[msg[1]], msg, data)

@@ -67,7 +67,7 @@ def _printable(address: str) -> str:
 
 
 def _hide_password(text: str) -> str:
-    """Replaces all between the colon after a user's name and the last @."""
+    """Hides a URL's password: everything between the colon after the user name and the last @."""
     return re.sub(r"^(\w+://[^:]*|(?!\w+://)[^:]*):.*@", r"\1:xxxxx@", text, flags=re.DOTALL)
 
 

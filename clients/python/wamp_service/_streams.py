@@ -19,7 +19,7 @@ _YIELD_INTERVAL = 0.02
 class Stream:
     """The partial results that a reader has not taken yet. Its methods run on the service's event loop.
 
-    With half of the backlog in use, the session stops reading if it can. A full backlog fails the call.
+    When the queue is half full, the session stops reading its socket if it can. A full queue fails the call.
     """
 
     def __init__(self, call: Call, perform: Callable[[Call], Coroutine[Any, Any, Any]], limit: int) -> None:
@@ -31,7 +31,8 @@ class Stream:
         self._calling: asyncio.Task[Any] | None = None
         self._ended = False  # the reader has got the final result
         self._yield_at = 0.0  # the monotonic time after which next yields to the event loop
-        # True while next yields to the event loop. The backlog may then exceed its limit by the data of one pass.
+        # True while next() yields to the event loop. The queue may then exceed its limit by the data that one iteration
+        # of the loop reads.
         self._yielding = False
 
     async def next(self) -> Any:

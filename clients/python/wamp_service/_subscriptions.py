@@ -63,7 +63,7 @@ class Subscriptions:
         return list(missing.values())
 
     def close(self) -> None:
-        """Drops the events whose handlers have not begun, and records where the next start resumes."""
+        """Drops the events whose handlers have not begun, and saves the history positions for the next start."""
         self._closed = True
         by_topic: dict[Topic, list[EventHandler]] = {}
         for handler in self._handlers.values():

@@ -77,7 +77,7 @@ class Threads:
 
 
 class Worker:
-    """Runs the steps of one call, event or job, all in the same thread and context.
+    """Runs the synchronous code of one call, event or job (hooks, handler, generator) in one thread and context.
 
     The thread does nothing else until close, because objects such as SQLite's cursors belong to their thread.
     """
@@ -88,7 +88,8 @@ class Worker:
         self._outer = inherit(transaction_hash)
         self._thread: _Thread | None = None
         self.context: contextvars.Context | None = None  # the context in which functions run in _thread
-        self._reserved: Claim | None = None  # the claim made by reserve; its source is None once the permit is released
+        # The thread permit that reserve() has requested. Its source is None once the permit is released.
+        self._reserved: Claim | None = None
         self.queued = False  # true while a function waits for a thread permit
 
     async def invoke(self, function: Callable[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Any:

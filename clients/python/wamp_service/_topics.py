@@ -1,8 +1,9 @@
 """Subscribes to topics, and queues their events.
 
-A session has one subscription for each topic or pattern, so a Topic passes its events on to several inboxes. If an
-inbox that resumes is full, the Topic unsubscribes. When there is room, it subscribes again at its position, and the
-router sends the missed events from the history. Any other full inbox drops events.
+A session has one subscription for each topic or pattern, so a Topic passes its events on to several inboxes. An inbox
+is the queue of one handler or job. If an inbox with the option resume is full, the Topic unsubscribes. When there is
+room, it subscribes again at its position, and the router sends the missed events from the history. Any other full inbox
+drops events.
 """
 
 import contextlib
@@ -19,7 +20,7 @@ _GAP = b'[36,0,0,{"_notice":"gap"}]'
 
 
 class Inbox:
-    """The queue of events and notices for one reader.
+    """The queue of one handler or job, with events and with notices of gaps and history positions.
 
     Each is tagged with its history position, or None without resume.
     """
@@ -78,18 +79,22 @@ class Inbox:
 
 
 class Topic:
-    """A topic or pattern, with its subscription in the current session. It calls on_change when open has work to do."""
+    """A topic or pattern, with its subscription in the current session.
+
+    It calls on_change when a SUBSCRIBE or UNSUBSCRIBE is due.
+    """
 
     def __init__(self, uri: str, match: str, on_change: Callable[[], None]) -> None:
         self.uri = uri
         self.inboxes: list[Inbox] = []
         # The history position of the last queued event. It is empty until a router has sent a position, and None if no
-        # inbox resumes.
+        # handler has the option resume.
         self.position: str | None = None
         self._match = match
         self._on_change = on_change
-        self._paused = False  # true while unsubscribed because an inbox was full; the history keeps the missed events
-        self._began = False  # a router has accepted a SUBSCRIBE since the first inbox was added
+        # True while unsubscribed because a handler's queue was full. The history keeps the missed events.
+        self._paused = False
+        self._began = False  # a router has accepted a SUBSCRIBE since the first handler was added
         # Incremented to invalidate the current subscription, whose events are then ignored until it is unsubscribed.
         self._epoch = 0
         self._session: Session | None = None  # the session in which _subscription is valid
@@ -134,7 +139,7 @@ class Topic:
             self._on_change()
 
     def is_open(self, session: Session) -> bool:
-        """Reports whether the router has the subscription that the inboxes need, or none if they need none."""
+        """Reports whether the subscription in session is up to date, so that no SUBSCRIBE or UNSUBSCRIBE is due."""
         if self._is_subscribed(session):
             return self._subscribed_in == self._epoch and not self._lack_retained
         return not self.inboxes or self._paused

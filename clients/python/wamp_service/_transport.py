@@ -17,7 +17,8 @@ from ._tasks import log, wait_any
 
 # The silence timeout is divided into this many checks.
 _CHECKS = 8
-# A check that is this many seconds late is logged. From 2.5 s on, a stall can cost the default lease.
+# A warning is logged if the event loop is blocked for this many seconds. From 2.5 s on, a job can lose a lease of the
+# default duration.
 _STALL = 2.0
 # After _MAX_UNREAD bytes, a streaming handler pings and waits: TCP buffers hold megabytes, which a router reads only as
 # fast as the stream's caller. The pong shows that the router has read all earlier data. A router may leave a ping
@@ -25,7 +26,8 @@ _STALL = 2.0
 _MAX_UNREAD = 1 << 20
 _READ_PING = b"read"
 _READ_WAIT = 1.0
-# Unless it has native code, Autobahn masks a message byte by byte. From this size on, _text_frame does that.
+# Messages of at least this many bytes get their WebSocket masking from _text_frame, because Autobahn without native
+# code masks slowly, byte by byte.
 _LARGE = 128
 _NATIVE_MASKER = type(create_xor_masker(b"mask", _LARGE)).__module__ != "autobahn.websocket.xormasker"
 # The first byte of an unfragmented text frame, and the mask bit and length codes of the second (RFC 6455, section 5.2).
@@ -188,7 +190,8 @@ async def dial(address: str, settings: Settings, session: Any, headers: dict[str
     factory.protocol = functools.partial(_ProtocolWithHeaders, headers) if headers else Protocol
     if "user-agent" in map(str.lower, headers):
         factory.useragent = None
-    # The caller has a timeout. Decoding a message checks its UTF-8, much faster than Autobahn does.
+    # Turn off two checks of Autobahn: dial's caller has its own timeout, and decoding a message validates its UTF-8
+    # much faster.
     factory.setProtocolOptions(openHandshakeTimeout=0, utf8validateIncoming=False)
     tls = settings.tls() if factory.isSecure else None
     name = (settings.server_name or factory.host) if tls else None

@@ -23,7 +23,7 @@ Arguments = tuple[list[Any], dict[str, Any]]
 _MAX_FIELDS = 5
 # If the argument "returns" has one of these types, it is data for the callee and not a result type.
 _DATA = (type(None), str, bytes, int, float, decimal.Decimal, list, tuple, dict)
-# The result of exposes_input for each adapter.
+# Caches for each pydantic TypeAdapter whether its validators get the raw input, and so may modify it.
 _exposing: "weakref.WeakKeyDictionary[Any, bool]" = weakref.WeakKeyDictionary()
 
 
@@ -41,7 +41,10 @@ def require_pydantic(option: str) -> ModuleType:
 
 
 def take_converter(uri: str, keywords: dict[str, Any]) -> Callable[[Any], Any]:
-    """Removes the option returns, and returns a function that converts a result to it or raises CallError."""
+    """Pops the option `returns` from keywords, and returns a function that converts a result to that type.
+
+    The function raises CallError for a result that does not fit.
+    """
     if isinstance(keywords.get("returns"), _DATA):
         return lambda value: value
     annotation = keywords.pop("returns")
@@ -214,7 +217,7 @@ def validate(adapter: Any, value: Any, name: str) -> Any:
     try:
         return _validate_python_or_json(adapter, value)
     except sys.modules["pydantic"].ValidationError as error:  # an import would take as long as the validation
-        # Not the error's own text, which quotes the value.
+        # Build the message from the error's parts, because pydantic's own text quotes the value.
         found = [f"{'.'.join(map(str, (name, *e['loc'])))}: {e['msg']}" for e in error.errors()[:_MAX_FIELDS]]
         raise MismatchError("; ".join(found)) from None
 

@@ -44,9 +44,9 @@ class TestClient:
         self._lifecycle = service._wamp_service
         self._router = Router(realistic, dict(service_attributes))
         self._router.term = term
-        # The token is never used. It keeps the log-in of the environment from applying.
+        # The dummy token keeps the Service from reading log-in settings from the environment.
         self._client = Service("ws://test-client", token=lambda: "")
-        # The stand-ins that are not registered yet, with their instance names.
+        # The mock handlers from stand_in that are not registered yet, with their instance names.
         self._stand_ins: list[tuple[ProcedureDeclaration, str]] = []
         self._failures: list[BaseException] = []
         self._lease: Lease | None = None
@@ -60,7 +60,7 @@ class TestClient:
 
     @property
     def term(self) -> int:
-        """The term of the following calls and leases."""
+        """The fencing token of the following calls and leases."""
         return self._router.term
 
     @term.setter

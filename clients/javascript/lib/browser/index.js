@@ -6,7 +6,8 @@ const { BrowserSocket } = require('./socket');
 /** @import { Kwargs } from '../..' */
 
 const NODE_OPTIONS = /** @type {const} */ (['ticketFile', 'secretFile', 'caFile', 'certFile', 'keyFile', 'serverName']);
-// Both timeouts are longer than in Node.js: a page often has a slow network, and cannot see a partly received message.
+// The timeouts for a silent router and for connecting are longer than in Node.js: a page often has a slow network, and cannot see a partly
+// received message.
 const SILENCE_TIMEOUT = 4000;
 const REDIAL_AFTER = 2000;
 
@@ -62,7 +63,7 @@ const platform = {
       setTimeout(resolve, 0);
       return;
     }
-    // Not a timer, which a hidden tab would delay by a second.
+    // Yield through a MessageChannel, because a hidden tab would delay a timer by a second.
     const { port1, port2 } = /** @type {any} */ (new MessageChannel());
     port1.onmessage = () => {
       port1.close();

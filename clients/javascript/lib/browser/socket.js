@@ -29,7 +29,10 @@ class BrowserSocket {
     return this.#socket.readyState === this.#socket.OPEN;
   }
 
-  /** A counter of signs that the router is alive. Progress of an upload is such a sign, because a probe is queued behind the upload. */
+  /**
+   * A counter of signs that the router is alive. Progress of an upload is such a sign, because the request that checks the connection is
+   * queued behind the upload.
+   */
   get activity() {
     const backlog = this.backlog;
     if (backlog > 0 && backlog < this.#backlog) this.#received++;

@@ -13,10 +13,11 @@ const SIGNALS = ['SIGINT', 'SIGTERM'];
 // the process alive.
 const EXIT_AFTER = 5000;
 const SILENCE_WITH_HEARTBEATS = 2000;
-// A router without heartbeats is silent for as long as a large message to it is under way.
+// The default milliseconds after which a silent router counts as dead, if it sends no heartbeats. It is long, because such a router is
+// silent while it receives a large message.
 const SILENCE_WITHOUT_HEARTBEATS = 30_000;
 
-// The number of runs that have received a signal and are not over.
+// The number of run() calls that have received a stop signal and have not returned yet.
 let stoppingRuns = 0;
 
 /** @type {import('../platform').Platform} */

@@ -29,8 +29,8 @@ type group struct {
 	Bins    map[string]string
 	Tags    string
 	LDFlags string // may contain {version}, {kube.major} and {kube.minor}
-	// LightLoad is true if the programs' speed hardly matters. They are then compiled without inlining, which shortens the
-	// build.
+	// NoInlining is true if the programs are compiled without inlining. That shortens the build of programs whose speed
+	// hardly matters.
 	LightLoad bool
 	// Urgent is true if the build runs at normal CPU priority instead of a lower one, because some tests wait for it while
 	// other tests use the CPU.

@@ -65,8 +65,8 @@ func snapshotter(dir string) string {
 	return "overlayfs"
 }
 
-// hostPID translates the PID inside from the cluster's PID namespace to the host's. sandbox is the host PID of that
-// namespace's init process. It returns 0 if there is no such process.
+// hostPID translates a PID in the cluster's PID namespace (the argument inside) to the host's namespace. sandbox is the host
+// PID of the cluster's init process. It returns 0 if there is no such process.
 func hostPID(sandbox, inside int) int {
 	dirs, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {

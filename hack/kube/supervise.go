@@ -43,7 +43,7 @@ type supervised struct {
 	status  componentStatus
 	wanted  bool
 	process *os.Process
-	wake    chan struct{} // closed and replaced at each change of wanted
+	wake    chan struct{} // closed and replaced at each change of shouldRun
 }
 
 type componentStatus struct {

@@ -23,7 +23,7 @@ import (
 
 const (
 	minPercent = 95
-	// testTimeout ends a mutant that loops for ever.
+	// testTimeout ends a test run in which the mutated code loops for ever.
 	testTimeout = "2m"
 )
 
@@ -144,7 +144,7 @@ func writeOverlay(dir, work string, sources map[string]string) (string, error) {
 	return overlay, os.WriteFile(overlay, content, 0o600)
 }
 
-// readSurvivors returns the names of the mutants that are known to survive.
+// readSurvivors returns the names of the mutations that the tests are known to miss.
 func readSurvivors(path string) (names []string, err error) {
 	content, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {

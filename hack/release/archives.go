@@ -51,7 +51,7 @@ type member struct {
 	mode         int64
 }
 
-// tarGzip returns a reproducible .tar.gz of members: its files have no owner, and all have the time created.
+// tarGzip returns a reproducible .tar.gz of members: its files have no owner, and all have the given modification time.
 func tarGzip(created time.Time, members ...member) ([]byte, error) {
 	var out bytes.Buffer
 	zip := gzip.NewWriter(&out)

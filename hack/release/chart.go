@@ -18,7 +18,7 @@ import (
 
 const chartDir = "charts/wamp-operator"
 
-// chart packages the chart with the release's version and addresses.
+// chart packages the Helm chart with the release's version, and the URLs of the publishing repository and registry.
 func (r *release) chart() error {
 	sources, err := r.stage(chartDir)
 	if err != nil {
@@ -49,7 +49,8 @@ func (r *release) chart() error {
 	return os.WriteFile(filepath.Join(r.out, name), packed, 0o644)
 }
 
-// normalizeArchive repacks a chart's .tar.gz reproducibly: files are sorted by name, and all have the modification time at.
+// normalizeArchive repacks a chart's .tar.gz reproducibly: files are sorted by name, and all have the given modification
+// time.
 func normalizeArchive(packed []byte, at time.Time) ([]byte, error) {
 	unzip, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {

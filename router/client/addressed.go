@@ -19,11 +19,12 @@ import (
 // bytes, and CallAll appends a dot and each worker's session id of up to 16 digits.
 const maxCallAllHash = 256 - 17
 
-// Instance directs a call to the worker of a pool with this instance name. Pass it in the call's argument list. The call
-// reaches that worker or fails. The caller needs the permission to call wamp.registration.find_callees.
+// Instance directs a call to the callee with this instance name, among the callees that share a procedure (the workers of a
+// pool). Pass it in the call's argument list. The call reaches that worker or fails. The caller needs the permission to call
+// wamp.registration.find_callees.
 type Instance string
 
-// Outcome is the result or error of the call to one worker in [Client.CallAll].
+// Outcome is the result or error of the call to one callee (worker) in [Client.CallAll].
 type Outcome struct {
 	// Instance is the worker's name. It is empty if the worker has none, and need not be unique.
 	Instance string
@@ -33,9 +34,10 @@ type Outcome struct {
 	Err    error
 }
 
-// CallAll calls all workers of a pool concurrently. It returns an outcome for each worker that was registered when CallAll
-// began, in the order of their registration. It returns an error only if it has called no worker: for example
-// [ErrNoSuchProcedure] if there is none. The caller needs the permission to call wamp.registration.find_callees.
+// CallAll calls all callees of a procedure (the workers of a pool) concurrently. It returns an outcome for each worker that
+// was registered when CallAll began, in the order of their registration. It returns an error only if it has called no
+// worker: for example [ErrNoSuchProcedure] if there is none. The caller needs the permission to call
+// wamp.registration.find_callees.
 //
 // CallAll accepts the same arguments as [Client.Call], except Progress and Instance. CallOptions.Timeout and ctx limit the
 // whole operation. Each worker gets its own transaction hash: CallOptions.TransactionHash (random by default), a dot, and
@@ -99,7 +101,7 @@ func (c *outgoingContent) transactionHash() string {
 	return cmp.Or(given, c.call.TransactionHash, rand.Text())
 }
 
-// callInstance looks up the worker named by body.instance, and sends the call to that worker.
+// callInstance looks up the callee whose instance name is body.instance, and sends the call to that callee.
 func (c *Client) callInstance(ctx context.Context, procedure string, body outgoingContent) (*Result, error) {
 	began := time.Now()
 	callees, err := c.findCallees(ctx, procedure, &body)
@@ -169,14 +171,15 @@ func usesAddressing(procedure string, options Options) bool {
 	return namesCallee || procedure == addressed.FindProcedure
 }
 
-// cannotAddress returns the error for a call to a specific worker when the router of s lacks that feature, and would pick
-// any worker.
+// addressingUnsupportedError returns the error for a call to a specific callee when the router of s lacks that feature, and
+// would pick any callee.
 func cannotAddress(s *session) error {
 	text := "the router at " + redact.Address(s.Address) + " cannot call a certain worker: that needs wamp-router 0.10.0"
 	return &Error{URI: wamp.ErrFeatureNotSupported, Args: []any{text}, notExecuted: true}
 }
 
-// isFinal reports whether err rules out retrying a call to a specific worker, even if the call was not executed.
+// isFinalForAddressedCall reports whether err rules out retrying a call to a specific callee, even if the call was not
+// executed.
 func isFinal(err error) bool {
 	return errors.Is(err, ErrNoSuchProcedure) || errors.Is(err, ErrNoAvailableCallee) || errors.Is(err, &Error{URI: wamp.ErrFeatureNotSupported})
 }

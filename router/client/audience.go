@@ -9,8 +9,9 @@ import (
 // warnedOfAudience is true once warnOfDroppedAudience has logged its warning, which appears only once per process.
 var warnedOfAudience atomic.Bool
 
-// warnOfDroppedAudience logs a warning, once per process, if args contains an eligible or exclude option that is missing
-// from sent. That happens when args contains several Options values, because Publish uses only the last.
+// warnOfDroppedFilter logs a warning, once per process, if args contains a subscriber filter (an eligible or exclude option)
+// that is missing from the options actually sent. That happens when args contains several Options values, because Publish
+// uses only the last.
 func warnOfDroppedAudience(topic string, args []any, sent Options) {
 	for _, arg := range args {
 		options, _ := arg.(Options)

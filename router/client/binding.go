@@ -125,7 +125,8 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 	if b.resumeOptions != nil {
 		options = b.resumeOptions()
 	}
-	// Stop waiting when s is replaced: a stopping router does not answer the REGISTER of a session that is about to move.
+	// Stop waiting when another session replaces s. A stopping router does not answer the REGISTER of a client that is about
+	// to move to another router.
 	asking, stop := s.whileCurrent(ctx)
 	defer stop()
 	w, err := s.roundTrip(asking, requestHead{msgType: b.msgType, uri: b.uri}, &outgoingContent{options: options}, func(s *session, id wamp.ID, abandoned bool) {
@@ -175,7 +176,7 @@ func (c *Client) addBinding(ctx context.Context, b *binding) error {
 			// Retrying would spin: awaitSession returns the same session while Close waits for OnConnect.
 			err = ErrClosed
 		}
-		// Client.restore may have established the binding in the meantime.
+		// A reconnect may have registered or subscribed b in the meantime, so undo that.
 		_ = b.release(ctx)
 		return err
 	}

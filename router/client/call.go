@@ -115,8 +115,8 @@ type waiter struct {
 	parts  []*Result
 	result *Result
 	err    error
-	// resend is the call's position among the calls to resend in the next session. It is nil unless the router did not begin
-	// the call (errNotBegun).
+	// resend is the call's position among the calls to resend in the next session. It is nil unless the session ended or was
+	// replaced before the router began the call.
 	resend    *resendEntry
 	done      bool
 	abandoned bool
@@ -384,7 +384,8 @@ func (a *asyncCall) start() {
 			if a.ctx.Done() != nil {
 				a.startCancelWatch(s)
 			}
-			// Read a.watch now: the answer may arrive, and another call reuse a, before encodeAndSend returns.
+			// Read a.watch now. Before encodeAndSend returns, the answer may arrive and another call may reuse this
+			// asyncCall.
 			w := a.watch
 			var id wamp.ID
 			id, err = s.encodeAndSend(a.ctx, o, &a.body, a)
@@ -435,10 +436,11 @@ func (a *asyncCall) answered(s *session, request wamp.ID, m *wamp.Message, err e
 	return s.watchdog.run(&s.callbackGroup, a)
 }
 
-// do runs the call's callback. It first returns a to the pool, so that a new call made in the callback can reuse it.
+// do runs the call's callback. It first returns the asyncCall to its pool, so that a new call made in the callback can reuse
+// it.
 func (a *asyncCall) do() {
 	callback, result, err := a.callback, a.result, a.err
-	if a.watch == nil && cap(a.buffer) <= maxPooledBuffer { // a cancelWatch may still refer to a
+	if a.watch == nil && cap(a.buffer) <= maxPooledBuffer { // a cancelWatch may still refer to this asyncCall
 		*a = asyncCall{buffer: a.buffer}
 		asyncCallPool.Put(a)
 	}

@@ -142,7 +142,8 @@ type Client struct {
 	registrations atomic.Uint64
 	// jobFailed is set when a Service's job fails. The next lease request reports the failure to the router and clears it.
 	jobFailed atomic.Bool
-	// progress records how far the Service.Events loops have read. Lease requests report it to the router.
+	// progress records up to which position in the event history the Service.Events loops have read. Lease requests report
+	// it to the router.
 	progress readingProgress
 	// loginMu serializes the calls of the program's ticket and header functions, which a log-in and a token renewal may need
 	// at the same time. A Service shares the mutex with the clients that Service.Events creates.

@@ -196,8 +196,8 @@ func (s *Service) keepBound(ctx context.Context, d declaration, b *binding) erro
 	}
 }
 
-// bindWithRetries registers or subscribes d, and retries with a back-off after each temporary refusal. It calls refused
-// before each retry.
+// bindWithRetries registers or subscribes d, and retries with a back-off after each temporary refusal. The callback refused
+// runs before each retry.
 func (s *Service) bindWithRetries(ctx context.Context, d declaration, retries *retryLog, refused func()) (*binding, error) {
 	for backoff := minBackoff; ; backoff = min(2*backoff, maxBindBackoff) {
 		b, err := d.bind(ctx)

@@ -40,8 +40,8 @@ var (
 	ErrProcedureAlreadyExists error = &Error{URI: wamp.ErrProcedureAlreadyExists}
 )
 
-// errNotBegun means that the session ended or moved before the router began a request. The request can safely be sent again
-// in the next session.
+// errNotBegun means that the session ended, or was replaced by one at another router, before the router began a request. The
+// request can safely be sent again in the next session.
 var errNotBegun = errors.New("the session is over")
 
 // runtimeError is the error URI that a caller receives when a handler returns an ordinary Go error. Autobahn uses the same
@@ -59,8 +59,9 @@ type Error struct {
 	Kwargs map[string]any
 
 	notExecuted bool
-	// blamesCallee is true if this client's call failed with this error, and outlier detection counts the URI against a
-	// callee. A handler that returns such an error is only passing it on, so it must not answer with the same URI.
+	// isCalleeFailure is true if a call of this client failed with a URI that routers count as a failure of the callee
+	// (timeout or unavailable). A handler that passes such an error on must answer with another URI, or outlier detection
+	// would count the failure against this client.
 	blamesCallee bool
 	// noLease is true if this error refused a REGISTER, and the router stated that the session can hold no lease for the
 	// procedure.
@@ -102,8 +103,8 @@ func newError(m *wamp.Message) error {
 	return e
 }
 
-// answerError converts an ERROR message to a Go error, and sets the error's flags noLease, blamesCallee and notExecuted. It
-// trusts the not-executed mark only if the session's router has announced that feature.
+// answerError converts an ERROR message to an *Error, including its private flags. It trusts the message's statement that a
+// call was not executed only if the session's router has announced that feature.
 func (s *session) answerError(m *wamp.Message) error {
 	err := newError(m)
 	e, ok := errors.AsType[*Error](err)

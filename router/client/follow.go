@@ -21,8 +21,8 @@ type followState struct {
 	sessions int  // number of sessions that have subscribed so far
 	resuming bool // true until the router confirms that it resumes from the event history
 	// overflow is a sentinel that the handler receives as its last event when the queue is full; overflowed is then set. It
-	// is non-nil only for Service.Events. In that case the handler also receives the router's history notices, and the
-	// details of events keep their positions.
+	// is non-nil only for Service.Events. In that case the handler also receives the router's notices of gaps and history
+	// positions, and each event keeps its position in its details.
 	overflow   *Event
 	overflowed bool
 	// onLoss, if set, is called as soon as the router reports a gap in which events were certainly lost.

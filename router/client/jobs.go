@@ -18,8 +18,8 @@ const (
 	// firstJobBackoff and maxJobBackoff bound the pause after a job has failed.
 	firstJobBackoff = 500 * time.Millisecond
 	maxJobBackoff   = 30 * time.Second
-	// longRunJobBackoff caps the restart delay of a job that ran for longer than maxJobBackoff before it failed. The delay
-	// is still long enough for routers to move the job to another worker of a pool.
+	// longRunJobBackoff caps the restart delay of a job that ran for longer than maxJobBackoff before it failed. If several
+	// instances share the service's calls, the delay is still long enough for routers to give the job to another instance.
 	longRunJobBackoff = 2 * time.Second
 	// stableJobRun is how long a job must have run for its earlier failures to be forgotten.
 	stableJobRun = 5 * time.Minute

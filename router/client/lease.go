@@ -59,8 +59,8 @@ func (r *Registration) WhileActive(ctx context.Context, job func(ctx context.Con
 	return r.c.leaseLoop(ctx, r, once, func() time.Duration { return 0 })
 }
 
-// leaseLoop repeatedly calls the function once, which requests the lease and runs the job. It returns when ctx ends, the
-// client is closed, or r ends; r may be nil. Before each call it sleeps for the time that delay returns.
+// leaseLoop runs the callback once() repeatedly, which requests the lease and runs the job. The loop ends when ctx ends, the
+// client is closed, or the registration r ends; r may be nil. Before each iteration it sleeps for the result of delay().
 func (c *Client) leaseLoop(ctx context.Context, r *Registration, once func(*session) error, delay func() time.Duration) error {
 	reported := ""
 	for ctx.Err() == nil {

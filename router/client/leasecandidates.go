@@ -12,8 +12,9 @@ import (
 // registrations.
 var errNotRegistered = errors.New("no procedure with a lease is registered")
 
-// leaseCandidates chooses the procedure that a Service names when it requests the lease for its jobs. It uses the first
-// procedure that has a lease, since a new release of the program may have procedures that its WampService does not list yet.
+// leaseCandidates chooses the procedure by which a Service identifies its WampService when it requests the lease for its
+// jobs. It uses the first procedure for which the router offers a lease, since a new release of the program may have
+// procedures that its WampService does not list yet.
 //
 // A procedure is skipped only if the router states that it has no lease. While that is unknown, the jobs wait: the next
 // procedure may belong to another WampService, and the jobs would then run in two instances.
@@ -27,12 +28,13 @@ type leaseCandidates struct {
 // leaseCandidate holds the registration state of a procedure that a Service may name in its lease requests.
 type leaseCandidate struct {
 	uri string
-	// warned is true once the warning has been logged that the jobs wait for this procedure. Only the goroutine that
-	// requests the lease uses it.
+	// warned is true once the client has logged that the jobs cannot run until this procedure is registered. Only the
+	// goroutine that requests the lease uses it.
 	warned bool
 	// latest is the procedure's most recent registration, or nil if it has never been registered.
 	latest atomic.Pointer[Registration]
-	// refusedWithoutLease is true if the router refused the latest REGISTER and stated that the procedure has no lease.
+	// refusedWithoutLease is true if the router refused the latest REGISTER, and stated that jobs cannot get a lease through
+	// this procedure.
 	refusedWithoutLease atomic.Bool
 }
 

@@ -38,8 +38,8 @@ type Message struct {
 	small [48]byte
 }
 
-// fill copies the payload and details of from into m, because the buffer behind from is reused. The bytes may be stored in
-// m.small, so a copy of m still points into m, and m must not be overwritten afterwards.
+// fill copies the payload and details of a received message into m, because the receive buffer is reused. The bytes may be
+// stored in m.inlineBuffer, so a copy of m still points into m, and m must not be overwritten afterwards.
 func (m *Message) fill(from *wamp.Message) {
 	m.payload.Format, m.details.Format = from.Payload.Format, from.Dict.Format
 	details := from.Dict.Raw
@@ -235,8 +235,8 @@ type outgoingContent struct {
 	// resend is the call's position among the calls to resend. It is set from when a stopping router returns the call
 	// unexecuted until the call is sent again.
 	resend *resendEntry
-	// fromOnConnect is true if Config.OnConnect made the call with Go or CallAll. Another goroutine sends such a call, so
-	// inOnConnect could not detect its origin.
+	// fromOnConnect is true if Config.OnConnect made the call with Go or CallAll. Calls of OnConnect must not wait for the
+	// session's setup. They are normally recognized by their stack, but these are sent by another goroutine.
 	fromOnConnect bool
 }
 

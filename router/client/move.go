@@ -83,8 +83,8 @@ func (s *session) openSuccessor() *session {
 	}
 }
 
-// moveOut calls prepare_move and move at the stopping router, after which s only finishes its open calls. If the router
-// refuses either step, the client keeps using s until s ends.
+// completeMove calls wamp.session.prepare_move and wamp.session.move at the stopping router, after which s only finishes its
+// open calls. If the router refuses either step, the client keeps using s until s ends.
 func (s *session) moveOut() {
 	if s.callMoveStep(move.PrepareProcedure) != nil {
 		return

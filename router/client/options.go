@@ -125,7 +125,7 @@ func setOption[T comparable](options Options, name string, value T) {
 	}
 }
 
-// merged returns a new map with the entries of under and over. The entries of over take precedence.
+// merged returns a new map with the entries of both arguments. Those of the second take precedence.
 func merged(under, over Options) Options {
 	options := make(Options, len(under)+len(over))
 	maps.Copy(options, under)

@@ -10,13 +10,13 @@ const (
 	// gapReportedFor is how long lease requests keep reporting a gap in a topic's events. Routers show a gap for the same
 	// time, and after a reconnect the new router would not know of it otherwise.
 	gapReportedFor = 5 * time.Minute
-	// maxProgressEntries limits the progress entries in a lease request, which must stay small. Routers ignore further
-	// entries.
+	// maxProgressEntries limits how many topic positions and gaps a lease request reports, since the request must stay
+	// small. Routers ignore further entries.
 	maxProgressEntries = 32
 )
 
-// readingProgress records the positions and recent gaps of the Service.Events loops, which lease requests report to the
-// router. The zero value is ready to use.
+// readingProgress records how far each Service.Events loop has read the event history, and which topics may recently have
+// lost events. Lease requests report both to the router. The zero value is ready to use.
 type readingProgress struct {
 	mu sync.Mutex
 	// positions maps the subscription of each running loop to the history position up to which the loop has handled events.
@@ -76,8 +76,8 @@ func (p *readingProgress) forgetOldGaps() {
 	maps.DeleteFunc(p.gaps, func(_ readTopic, times gapTimes) bool { return time.Since(times.gap) >= gapReportedFor })
 }
 
-// report returns the value of a lease request's keyword argument "reading": an entry for each topic with a recent gap, and
-// for each running loop.
+// report returns the value of a lease request's keyword argument "reading": an entry for each topic with a recent gap in its
+// events, and for each running Service.Events loop.
 func (p *readingProgress) report() []any {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -115,8 +115,8 @@ func (r *eventReader) read(parent context.Context) (again bool) {
 	}
 }
 
-// yieldEntry yields the Entry for e, which is an event, a history notice, or nil for a gap. It reports whether the loop
-// continues.
+// yieldEntry yields the Entry for e, which is an event, a router's notice about the event history, or nil if events may be
+// missing. It reports whether the program's range loop continues.
 func (r *eventReader) yieldEntry(ctx context.Context, e *Event) bool {
 	if ctx.Err() != nil {
 		return false

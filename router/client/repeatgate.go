@@ -12,15 +12,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// When the client moves away from a stopping router, it resends the calls that reached no callee; these are the repeats. A
-// callee may rely on the setup of its caller's session: registrations, subscriptions and OnConnect. So the repeats wait
-// until the new session is set up. Later calls of the same procedures wait behind the repeats, unless OnConnect makes them.
-// Other requests are not delayed, since OnConnect may depend on them. A call whose deadline allows no more waiting releases
-// itself and all earlier calls, which preserves their order.
+// When the client moves away from a stopping router, it resends the calls that reached no callee. A callee may rely on the
+// setup of its caller's session: registrations, subscriptions and OnConnect. So the resent calls wait until the new session
+// is set up. Later calls of the same procedures wait behind them, unless OnConnect makes them. Other requests are not
+// delayed, since OnConnect may depend on them. A call whose deadline allows no more waiting releases itself and all earlier
+// calls, which preserves their order.
 //
-// Routers before 0.10.0 do not report the URI prefix of a repeat's procedure, so the client assumes the empty prefix. A
-// later call of another URI may then belong to the same procedure or not. Such a call releases all repeats and is sent after
-// them: it neither waits for OnConnect nor overtakes them.
+// Routers before 0.10.0 do not say which pattern registration a returned call has matched, so a later call of any URI may
+// match the same one. Such a call releases all waiting calls and is sent after them: it neither waits for OnConnect nor
+// overtakes them.
 
 const (
 	// maxSetupWait is the longest time for which resent calls wait for the setup of the new session.
@@ -32,8 +32,8 @@ const (
 // repeatGate delays the calls that are resent after leaving a stopping router, until the new session has restored its
 // registrations and subscriptions and has run OnConnect.
 type repeatGate struct {
-	// uris and prefixes identify the procedures of the calls that wait to be resent. They do not change once the channel
-	// listed is closed.
+	// uris and prefixes identify the procedures of the calls that wait to be resent. They do not change once proceduresKnown
+	// is closed.
 	uris     map[string]bool
 	prefixes []string
 	listed   chan struct{}
@@ -59,7 +59,8 @@ func (c *Client) newRepeatGate(old *session) *repeatGate {
 	return h
 }
 
-// setProcedures records the URIs and prefixes of the calls to resend, and closes h.listed. It must be called only once.
+// setProcedures records the URIs of the calls to resend, and the URI prefixes of the pattern registrations that they
+// matched. It closes h.proceduresKnown, and must be called only once.
 func (h *repeatGate) setProcedures(repeats []*resendEntry) {
 	for _, r := range repeats {
 		h.uris[r.uri] = true
@@ -75,8 +76,9 @@ func (h *repeatGate) covers(uri string) bool {
 	return h.uris[uri] || slices.ContainsFunc(h.prefixes, func(prefix string) bool { return strings.HasPrefix(uri, prefix) })
 }
 
-// matchesOnlyEmptyPrefix reports whether no call that waits to be resent has this uri, but such a call has the empty URI
-// prefix, which matches every URI.
+// matchesOnlyEmptyPrefix reports whether it is unknown if uri belongs to the same registration as a call that waits to be
+// resent. That is so if no waiting call has this uri, but the URI prefix recorded for one is empty, and so matches every
+// URI.
 func (h *repeatGate) matchesOnlyEmptyPrefix(uri string) bool {
 	return !h.uris[uri] && slices.Contains(h.prefixes, "")
 }

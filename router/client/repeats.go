@@ -24,8 +24,8 @@ const (
 	// noRepeat excludes a request from ordered resending. It is for requests that are tied to one session, or whose order
 	// does not matter.
 	noRepeat repeatPolicy = iota
-	// repeatInMove resends a refused call only if the client has moved to another router. Without a move, no other router
-	// may be left.
+	// resendAfterMove resends a call that a stopping router has refused only if the client has moved to another router.
+	// Otherwise the stopping router may be the last one.
 	repeatInMove
 	repeatAlways
 )
@@ -72,7 +72,9 @@ func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) 
 		return nil
 	}
 	r := &resendEntry{from: s, request: request, uri: uri, ready: make(chan *session, 1), done: make(chan struct{})}
-	if !s.abilities.AddressedCalls { // routers before 0.10.0 name no prefix, so any URI may belong to the procedure
+	// Routers before 0.10.0 do not send the URI prefix of the matched pattern registration. Assume the empty prefix, so that
+	// no later call overtakes this one.
+	if !s.abilities.AddressedCalls {
 		r.hasPrefix = true
 	} else if refusal != nil {
 		if prefix, ok := refusal.Dict.Str(move.PrefixKey); ok {
@@ -105,8 +107,8 @@ func (s *session) takeRepeats() []*resendEntry {
 	return repeats
 }
 
-// replace makes next the current session, and starts a goroutine that lets the unexecuted calls of old be resent there, in
-// order.
+// replaceSession makes next the current session. It starts a goroutine that lets the old session's unexecuted calls be
+// resent there, in order.
 func (c *Client) replace(old, next *session) {
 	next.gate = c.newRepeatGate(old)
 	next.repeated = make(chan struct{})
@@ -129,9 +131,9 @@ func (c *Client) replace(old, next *session) {
 	}()
 }
 
-// sessionFor returns the session in which to send a call or event, once the calls that must precede it have been resent.
-// connecting limits the wait for a connection, and must end when ctx ends. On success, the caller must call
-// session.encodeAndSend or body.endRepeat.
+// sessionFor returns the session in which to send a call or event, once the calls that must precede it have been resent. The
+// context connecting limits only the wait for a connection, and must end when ctx ends. On success, the caller must call
+// session.encodeAndSend or body.leaveResendQueue, or later calls stay blocked.
 func (c *Client) sessionFor(ctx, connecting context.Context, o requestHead, body *outgoingContent) (*session, error) {
 	if body.resend != nil {
 		s, err := body.resend.awaitReady(ctx, connecting)
@@ -206,7 +208,7 @@ func (r *resendEntry) awaitReady(ctx, connecting context.Context) (*session, err
 // sendRepeat resends a call that is at the head of the resend queue, and then unblocks the next call.
 func (s *session) sendRepeat(ctx context.Context, o requestHead, body *outgoingContent, r receiver) (wamp.ID, error) {
 	defer close(body.resend.done)
-	// Clear it first, since the answer may arrive before encodeAndSend returns.
+	// Clear body.resend before sending, since the answer may arrive before encodeAndSend returns.
 	body.resend = nil
 	id, err := s.encodeAndSend(ctx, o, body, r)
 	if errors.Is(err, errNotBegun) {

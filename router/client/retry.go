@@ -35,8 +35,8 @@ type retryingCall struct {
 
 	// timeoutAt is the time at which CallOptions.Timeout expires, or zero without a Timeout.
 	timeoutAt time.Time
-	// graceCtx limits the wait for an answer if the router marks the timeouts of unexecuted calls. It ends a little after
-	// timeoutAt, because only the router's error shows whether a callee received the call. It is nil without a Timeout.
+	// graceCtx limits the wait for an answer from a router whose timeout errors say whether the call was executed. It ends a
+	// little after timeoutAt, so that this error can arrive. It is nil without a Timeout.
 	graceCtx context.Context
 	// mayHaveRun is true once an attempt has failed in a way that leaves open whether a callee executed it.
 	mayHaveRun bool

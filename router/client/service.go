@@ -34,9 +34,9 @@ type Service struct {
 	jobsStopped atomic.Bool
 	// unregistered is set when the service begins to unregister.
 	unregistered atomic.Bool
-	// earlyCalls counts the open outgoing calls that began before the stopping service had unregistered and answered its
-	// last invocation. lateCalls counts those that began afterwards. A stop waits for early calls without a limit, and for
-	// late calls only for eventGrace.
+	// callsBeforeDrain counts the open outgoing calls that began before the stopping service had unregistered and answered
+	// its last invocation. callsAfterDrain counts those that began afterwards. A stop waits for the former without a limit,
+	// and for the latter only for eventGrace.
 	earlyCalls, lateCalls atomic.Int64
 	// runningHandlers counts the running procedure handlers, including handlers that callLocally runs and handlers whose
 	// session was lost.
@@ -166,7 +166,8 @@ func (s *Service) hasStarted() bool {
 }
 
 // beginCall records an outgoing call, so that a stop waits for it. ok is false if the service is closing and refuses new
-// calls. Otherwise the caller must pass early to endCall.
+// calls. Otherwise the caller must call endCall(early). The result early is false once a stopping service has answered its
+// last invocation.
 func (s *Service) beginCall() (early, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

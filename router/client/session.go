@@ -19,9 +19,9 @@ import (
 // goodbyeTimeout is how long the client keeps a connection open after either side has sent GOODBYE.
 const goodbyeTimeout = 2 * time.Second
 
-// receiver receives the outcome of a request. The reader goroutine calls answered for each progressive result, and then once
-// with either the final answer m, or the reason err why none will come. m is valid only until answered returns. answered
-// returns false if another goroutine has taken over reading.
+// receiver receives the outcome of a request. The reader goroutine calls onAnswer for each progressive result, and then once
+// with either the final answer m, or the reason err why none will come. m is valid only during the call. onAnswer returns
+// false if it has blocked for so long that another goroutine has taken over reading the connection.
 type receiver interface {
 	answered(s *session, request wamp.ID, m *wamp.Message, err error) bool
 }
@@ -49,8 +49,8 @@ type session struct {
 	ended     chan struct{} // closed when the connection is closed and all requests have ended
 	// restored is closed when each registration and subscription of earlier sessions has been requested and answered.
 	restored chan struct{}
-	// repeating is true while this session resends the previous session's unexecuted calls. repeated is closed when all are
-	// sent.
+	// resending is true while this session resends the previous session's unexecuted calls. resendsDone is closed when all
+	// are sent.
 	repeating atomic.Bool
 	repeated  chan struct{}
 	// gate, if not nil, delays the resent calls until this session is set up. It is assigned before the session becomes
@@ -83,8 +83,8 @@ type session struct {
 	// moved is true if the client is switching to another router, and this session accepts no request except the final call
 	// of move.Procedure.
 	moved bool
-	// repeats lists the unexecuted calls to resend in the next session. Nothing is added once takeRepeats has set
-	// repeatsTaken.
+	// resendQueue lists the unexecuted calls to resend in the next session. Nothing is added once that session has taken the
+	// list, which sets resendQueueTaken.
 	repeats      []*resendEntry
 	repeatsTaken bool
 }
@@ -205,8 +205,8 @@ func (s *session) read() {
 	}
 }
 
-// handle dispatches one incoming message. reads is false if another goroutine has taken over reading. An error ends the
-// session.
+// handle dispatches one incoming message. The bool result is false if a handler was so slow that another goroutine has taken
+// over reading the connection. An error ends the session.
 func (s *session) handle(m *wamp.Message) (reads bool, err error) {
 	switch m.Type {
 	case wamp.Result, wamp.Error, wamp.Published, wamp.Registered, wamp.Subscribed, wamp.Unsubscribed, wamp.Unregistered:

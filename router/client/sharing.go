@@ -10,8 +10,8 @@ import (
 // UNSUBSCRIBE or UNREGISTER ends that id. So the client sends that message only when no Registration or Subscription uses
 // the id or may be about to receive it.
 
-// target identifies a procedure or topic with its match policy. The router may give all bindings with the same target the
-// same id.
+// bindingKey identifies a procedure or topic with its match policy. The router may give the same id to all of a session's
+// registrations or subscriptions with the same key.
 type target struct {
 	msgType wamp.MessageType // REGISTER or SUBSCRIBE
 	key     string
@@ -27,8 +27,8 @@ type pendingBind struct {
 	released map[wamp.ID]bool
 }
 
-// beginBind records a REGISTER or SUBSCRIBE in flight for t. Until the matching endBind, no id of t is ended at the router,
-// because the answer may carry the same id.
+// beginBind records a REGISTER or SUBSCRIBE in flight for the procedure or topic t. Until the matching endBind, no
+// UNREGISTER or UNSUBSCRIBE is sent for t, because the answer may carry the id that it would end.
 func (s *session) beginBind(t target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -45,7 +45,8 @@ func (w *waiter) addPart(s *session, m *wamp.Message) {
 	w.mu.Unlock()
 	w.wake()
 	for w.backlog.Load() > pauseBacklog && s.mayPauseFor(m.Request) && pause(s.c.ctx, pausePoll) {
-		s.conn.Flush(false) // write the messages that senders have left for the paused reader
+		// Other goroutines may have queued messages for this goroutine to write, so write them during the pause.
+		s.conn.Flush(false)
 	}
 }
 
@@ -73,8 +74,9 @@ func (w *waiter) deliver(ctx context.Context, parts []*Result) bool {
 	return true
 }
 
-// mayPauseFor reports whether the session may stop reading to slow down the call with the request id stream. That call must
-// still be open, and the session must expect nothing but results for calls that already have a backlog.
+// mayPauseFor reports whether the session may stop reading its connection, to slow down the progressive results of the call
+// with the given request id. That call must still be open, and the session must expect nothing but results for calls that
+// already have a backlog.
 func (s *session) mayPauseFor(stream wamp.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -38,7 +38,7 @@ type Subscription struct {
 	bytes   int // total size of the queued events
 	running bool
 	dropped uint64
-	// logged is the value of dropped when the number of dropped events was last logged.
+	// loggedDrops is the total number of dropped events as of the last log line about them.
 	logged uint64
 	// unhandled counts the events that the handler has not finished, including the batch that run has already taken from the
 	// queue.

@@ -11,8 +11,8 @@ const (
 	// A handler is considered blocked when blockedChecks consecutive checks find it still running. If the timer fires late,
 	// which suggests a busy machine, blockedChecksIfLate checks are needed.
 	blockedChecks, blockedChecksIfLate = 2, 5
-	// busyChecks is how many consecutive checks must find handlers of one group running before that group's handlers get
-	// their own goroutines, so that they can use several CPUs.
+	// checksBeforeOffload is how many consecutive checks must find the reader goroutine running handlers of one registration
+	// (or callbacks of Client.Go). Those handlers then get their own goroutines, so that they can use several CPUs.
 	busyChecks = 16
 	// minOffloaded and maxOffloaded bound how many calls of a slow handler run in their own goroutines before the reader
 	// goroutine tries running the handler itself again.
@@ -51,7 +51,7 @@ type handlerGroup struct {
 	lastOffloaded atomic.Int64
 }
 
-// shouldOffload reports whether the group's next handler call gets its own goroutine, and if so decrements k.remaining.
+// shouldOffload reports whether the group's next handler call gets its own goroutine, and if so decrements k.offloadsLeft.
 func (k *handlerGroup) shouldOffload() bool {
 	return k.remaining.Load() > 0 && k.remaining.Add(-1) >= 0
 }
@@ -133,7 +133,7 @@ func (g *slowHandlerWatchdog) check() {
 		return
 	}
 	g.armed.Store(false)
-	// A handler has just started, and may have seen armed still set, so restart the timer on its behalf.
+	// A handler has just started. It may have seen g.armed still true and not started the timer, so start the timer here.
 	if g.sequence.Load() != now && g.armed.CompareAndSwap(false, true) {
 		g.timer.Reset(watchdogInterval)
 	}

@@ -12,8 +12,8 @@ import (
 // one session, so calls to a specific worker identify it by its registration id instead of its session id.
 const instanceOption = "x_instance"
 
-// StandInAs is like [Client.StandIn], but fakes the worker of a pool with the given instance name. It replaces only a
-// stand-in with that name. A call that names no instance goes to the latest stand-in.
+// StandInAs is like [Client.StandIn], but gives the fake callee an instance name, so that a procedure can have several. It
+// replaces only a fake with that name. A call that names no instance goes to the latest fake.
 func (c *Client) StandInAs(instance, uri string, handler client.Handler, options ...client.RegisterOptions) {
 	c.t.Helper()
 	all := client.Options{}
@@ -25,8 +25,8 @@ func (c *Client) StandInAs(instance, uri string, handler client.Handler, options
 	c.must(err)
 }
 
-// CallAll calls every callee of a procedure: the service under test, or else the procedure's stand-ins. It accepts the same
-// arguments as [client.Client.CallAll].
+// CallAll calls every callee of a procedure: the service under test, or else the fake callees that the test has registered.
+// It accepts the same arguments as [client.Client.CallAll].
 func (c *Client) CallAll(procedure string, args ...any) ([]client.Outcome, error) {
 	return c.driver.Client().CallAll(c.t.Context(), procedure, args...)
 }
@@ -38,8 +38,8 @@ func instanceIn(hello *wamp.Message) string {
 	return instance
 }
 
-// pool returns the callees of uri: the registration of the service under test, or the latest stand-in for each instance
-// name.
+// calleesOf returns the callees of uri: the registration of the service under test, or the latest fake callee for each
+// instance name.
 func (r *router) pool(uri string) (pool []*binding) {
 	best := r.bestMatch(uri)
 	for _, b := range r.registrations {
@@ -61,7 +61,7 @@ func (r *router) addressee(uri string, session wamp.ID) *binding {
 	return nil
 }
 
-// findCallees answers a call of addressed.FindProcedure.
+// findCallees answers a call of wamp.registration.find_callees, which lists the callees of a procedure.
 func (r *router) findCallees(from *peer, m *wamp.Message) {
 	args, _ := wamp.Value{Format: m.Payload.Format, Raw: m.Payload.Args}.Walk()
 	first, _ := args.Next()

@@ -32,8 +32,8 @@ type Client struct {
 	t       testing.TB
 	router  *router
 	service inside.Service
-	// driver is a second Service that acts for the test: it sends the test's calls and events, registers the stand-ins, and
-	// records the events of the service under test.
+	// driver is a second Service that acts for the test: it sends the test's calls and events, registers the fake callees,
+	// and records the events of the service under test.
 	driver          *client.Service
 	driverInternals inside.Service
 

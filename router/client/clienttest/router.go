@@ -50,7 +50,7 @@ type binding struct {
 	instance string
 	// follows is true for a subscription whose events carry their history positions, as Follow and Events request.
 	follows bool
-	// concurrency is the registration's limit of concurrent calls, or 0 for no limit. invoked counts its unanswered
+	// concurrency is the registration's limit of concurrent calls, or 0 for no limit. openInvocations counts its unanswered
 	// invocations.
 	concurrency, invoked uint64
 	// waiting queues the invocations that exceed the concurrency limit, oldest first.

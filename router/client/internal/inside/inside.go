@@ -11,8 +11,8 @@ type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 // Service is a *client.Service under test.
 type Service interface {
-	// RunJobs runs each job once, and returns their errors. Canceling wanted asks the jobs to return. valid becomes
-	// Lease.Context, which ends when the lease is lost.
+	// RunJobs runs each job once, and returns their errors. Canceling the first context asks the jobs to return. The second
+	// becomes Lease.Context, which ends when the lease is lost.
 	RunJobs(wanted, valid context.Context, term uint64) error
 	// Reads reports whether a running Service.Events loop has subscribed to this topic or pattern.
 	Reads(topic string) bool

@@ -7,7 +7,7 @@ const DEFAULT_LIMIT = 64 << 20;
 const OVERHEAD = 256;
 // A decoded message can take many times the memory of its text. So queued messages stay decoded only up to this fraction of the queue's
 // size limit, and further ones are kept as text.
-const DECODED_SHARE = 1 / 64;
+const DECODED_FRACTION = 1 / 64;
 
 /**
  * A queue of messages that the program has not read yet, each with a note (the caller's metadata). It is a linked list, because shift is
@@ -50,7 +50,7 @@ class Backlog {
    */
   push(note, text = '', message = undefined) {
     const size = text.length + OVERHEAD;
-    const keepDecoded = this.length === 0 || this.#size + size <= DECODED_SHARE * this.#limit;
+    const keepDecoded = this.length === 0 || this.#size + size <= DECODED_FRACTION * this.#limit;
     const link = { note, content: keepDecoded && message ? message : text, size, next: undefined };
     if (this.#last) this.#last.next = link;
     else this.#first = link;

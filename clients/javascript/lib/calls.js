@@ -3,7 +3,7 @@
 const { checkOptions, checkUri, encodeArguments, isDuration, stringEntries } = require('./checks');
 const {
   CANCELED, CallError, FEATURE_NOT_SUPPORTED, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT,
-  duringStop, notConnected, text,
+  markStopError, notConnected, text,
 } = require('./errors');
 const { Flag, waitAny } = require('./flag');
 const { CALL } = require('./messages');
@@ -45,7 +45,7 @@ const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 500;
 // A call is retried only if at least this many milliseconds remain. Otherwise the retry would time out, and hide the more informative error
 // of the previous attempt.
-const MIN_ATTEMPT = 100;
+const MIN_RETRY_TIME = 100;
 // The router's timeout error says whether the call was executed. To let it arrive, the local timer fires later: by a quarter of the
 // timeout, but at most by this many milliseconds.
 const MAX_GRACE = 1000;
@@ -79,7 +79,7 @@ class Call {
    */
   #prefix;
   /** A call that has delivered a partial result is never retried: the caller would get that result twice. */
-  #progressed = false;
+  #gotPartialResult = false;
   /** The attempt that is under way. @type {{session: Session | LocalSession, request: Request} | undefined} */
   #open;
 
@@ -194,7 +194,7 @@ class Call {
           const retry = this.#mayRetry(error, session.abilities.x_marks_refusals === true);
           if (failure && !failure.notExecuted) error.notExecuted = false; // an earlier attempt may have been executed
           failure = error;
-          ending = this.#open?.request.handedBack || this.#open?.request.unsent ? session : undefined;
+          ending = this.#open?.request.returnedUnexecuted || this.#open?.request.unsent ? session : undefined;
           // A router that returns a call unexecuted sends the URI prefix of the matched pattern registration, so that later calls to that
           // registration can stay in order. Routers before 0.10.0 do not, so assume the empty prefix, which matches every URI.
           const namesPrefix = session.abilities.x_addressed_calls === true;
@@ -203,7 +203,7 @@ class Call {
           if (retry && moved && retryUntil === Infinity) continue;
           if (retryUntil === Infinity) retryUntil = performance.now() + DEFAULT_TIMEOUT;
           else if (ending && this.#deadline === Infinity) retryUntil += performance.now() - sent;
-          if (!retry || performance.now() + MIN_ATTEMPT >= retryUntil) {
+          if (!retry || performance.now() + MIN_RETRY_TIME >= retryUntil) {
             if (ending) await platform.yieldToLoop(); // a loop of calls must let a closing connection end
             throw error;
           }
@@ -211,10 +211,10 @@ class Call {
           this.#open = undefined;
           deadlines.delete(this);
         }
-        if (!ending) await waitAny([this.canceled], Math.min(this.#nextPause(), retryUntil - performance.now() - MIN_ATTEMPT));
+        if (!ending) await waitAny([this.canceled], Math.min(this.#nextPause(), retryUntil - performance.now() - MIN_RETRY_TIME));
       }
     } catch (error) {
-      throw caller.stopping?.isSet ? duringStop(error) : error;
+      throw caller.stopping?.isSet ? markStopError(error) : error;
     } finally {
       requests.done();
       this.signal?.removeEventListener('abort', onAbort);
@@ -251,8 +251,8 @@ class Call {
   }
 
   /** @param {boolean} behind */
-  setBehind(behind) {
-    this.#open?.session.setBehind(this.#open.request, behind);
+  setReaderLagging(behind) {
+    this.#open?.session.setReaderLagging(this.#open.request, behind);
   }
 
   /** Returns the milliseconds between a failed attempt and the next one. */
@@ -267,7 +267,7 @@ class Call {
    * @param {boolean} marksRefusals
    */
   #mayRetry(error, marksRefusals) {
-    if (this.#progressed || error.error === PAYLOAD_SIZE_EXCEEDED || error.error === TIMEOUT) return false;
+    if (this.#gotPartialResult || error.error === PAYLOAD_SIZE_EXCEEDED || error.error === TIMEOUT) return false;
     if (this.#addressed && FINAL_IF_ADDRESSED.includes(error.error)) return false;
     if (error.notExecuted) return true;
     const perhapsRefused = REFUSALS.includes(error.error) && !marksRefusals;
@@ -312,8 +312,8 @@ class Call {
   #onAnswer(result, data, deadlines) {
     if (!result[2].progress) return;
     // A partial result proves that the call was executed, so stop allowing extra time for the router's timeout error.
-    if (!this.#progressed) deadlines.set(this, this.#deadline);
-    this.#progressed = true;
+    if (!this.#gotPartialResult) deadlines.set(this, this.#deadline);
+    this.#gotPartialResult = true;
     this.onProgress?.(result, data);
   }
 }

@@ -15,7 +15,7 @@ const { WaitQueue } = require('./waitqueue');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
 const { redact } = require('./passwords');
-const { MAX_BACKOFF, Route } = require('./route');
+const { MAX_BACKOFF, AddressRotation } = require('./route');
 const { Session } = require('./session');
 const { renewToken } = require('./tokens');
 
@@ -27,7 +27,7 @@ const LEAVE_TIMEOUT = 2000;
 // The last requests of a stopping service wait this long for a session: enough to change to another router.
 const FINISHING_TIMEOUT = 2000;
 // Matches the ABORT reasons that mean a temporary problem of the router, and not a rejection of the client's credentials.
-const OUTAGE = /^wamp\.(close\.|error\.(authentication_failed|unavailable|system_shutdown)$)/;
+const TEMPORARY_ABORT = /^wamp\.(close\.|error\.(authentication_failed|unavailable|system_shutdown)$)/;
 
 class Connection {
   failure = 'no router has answered yet';
@@ -38,7 +38,7 @@ class Connection {
   #firstTimeout;
   #connectTimeout;
   #onOffline;
-  #route;
+  #rotation;
   /** The current session, or the last one. @type {Session | undefined} */
   #session;
   /** All sessions that have not ended, including those that are still joining or have moved. @type {Set<Session>} */
@@ -49,7 +49,7 @@ class Connection {
    * Maps each address to its last logged connection failure since the last session, to avoid repeated log lines.
    * @type {Map<string, string>}
    */
-  #logged = new Map();
+  #loggedFailures = new Map();
   /** Maps each address whose last attempt ended in a refused log-in to the error URI. @type {Map<string, string>} */
   #refusals = new Map();
 
@@ -63,7 +63,7 @@ class Connection {
     this.#settings = settings;
     this.#serve = serve;
     this.#onOffline = onOffline;
-    this.#route = new Route(settings.addresses, settings.spread);
+    this.#rotation = new AddressRotation(settings.addresses, settings.spread);
     // Without spread, addresses are in order of preference. A long timeout keeps a slow address from being skipped.
     const anyOrder = settings.spread || settings.addresses.length === 1;
     this.#firstTimeout = anyOrder ? settings.redialAfter : Math.max(settings.redialAfter, MAX_CONNECT_TIMEOUT);
@@ -81,7 +81,7 @@ class Connection {
    */
   get usable() {
     const session = this.session;
-    return session?.moving || session?.isSuspect ? undefined : session;
+    return session?.moving || session?.mayBeDead ? undefined : session;
   }
 
   /** The usable session, or undefined if earlier requests are still waiting, which a new request must not overtake. */
@@ -141,12 +141,12 @@ class Connection {
       const session = successor ?? (await this.#join());
       const began = performance.now();
       successor = session && (await this.#runSession(session));
-      const stable = session && (session.routerStops.isSet || performance.now() - began > MAX_BACKOFF);
+      const stable = session && (session.routerStopping.isSet || performance.now() - began > MAX_BACKOFF);
       if (stable) {
         this.#connectTimeout = this.#firstTimeout;
-        this.#route.restart(session.address);
+        this.#rotation.restart(session.address);
       } else {
-        await waitAny([this.#leaving], this.#route.fail());
+        await waitAny([this.#leaving], this.#rotation.fail());
       }
     }
   }
@@ -168,9 +168,9 @@ class Connection {
    * @param {Session} [predecessor] the session to replace in a move. It still works, so a failure is not reported
    */
   async #join(predecessor) {
-    const address = this.#route.next();
+    const address = this.#rotation.next();
     const report = (/** @type {string} */ cause, /** @type {string | undefined} */ aborted) => {
-      if (!predecessor) this.#fail(address, cause, aborted && !OUTAGE.test(aborted) ? aborted : undefined);
+      if (!predecessor) this.#fail(address, cause, aborted && !TEMPORARY_ABORT.test(aborted) ? aborted : undefined);
     };
     let session;
     try {
@@ -230,8 +230,8 @@ class Connection {
     this.#refusals.delete(address);
     if (refusal) this.#refusals.set(address, refusal);
     if (this.#leaving.isSet) return;
-    if (this.#logged.get(address) !== this.failure) this.#settings.logger.warn(`not connected: ${this.failure}`);
-    this.#logged.set(address, this.failure);
+    if (this.#loggedFailures.get(address) !== this.failure) this.#settings.logger.warn(`not connected: ${this.failure}`);
+    this.#loggedFailures.set(address, this.failure);
     this.#onOffline();
   }
 
@@ -241,7 +241,7 @@ class Connection {
    */
   async #runSession(session) {
     this.#settings.logger.info(`connected to ${redact(session.address)}`);
-    this.#logged.clear();
+    this.#loggedFailures.clear();
     this.#refusals.clear();
     if (this.#session?.moving) session.hold.begin();
     this.#session = session;
@@ -262,15 +262,15 @@ class Connection {
    * @param {Session} session
    */
   async #move(session) {
-    await waitAny([session.routerStops, session.ended]);
+    await waitAny([session.routerStopping, session.ended]);
     // A session that the program uses through Autobahn does not move to another router. Autobahn would report the old session as open, long
     // after its handlers and testaments had ended.
     const mayMove = () => !session.ended.isSet && !session.shared && !this.#finishing.isSet && !this.#leaving.isSet;
     if (!mayMove()) return undefined;
-    this.#route.restart(session.address);
+    this.#rotation.restart(session.address);
     let successor = await this.#join(session);
     while (!successor) {
-      await waitAny([session.ended, this.#leaving], this.#route.fail());
+      await waitAny([session.ended, this.#leaving], this.#rotation.fail());
       if (!mayMove()) return undefined;
       successor = await this.#join(session);
     }

@@ -86,7 +86,7 @@ function describe(realm, procedures, { title = realm, version = '1' }, logger) {
  */
 function operation(uri, args, kwargs, result) {
   const json = (/** @type {JsonSchema} */ schema) => ({ 'application/json': { schema } });
-  const list = byLength(args);
+  const list = tuplesByLength(args);
   const needsArgs = args.minItems > 0;
   const needsKwargs = kwargs?.required?.length > 0;
   const required = [...(needsArgs ? ['args'] : []), ...(needsKwargs ? ['kwargs'] : [])];
@@ -107,7 +107,7 @@ function operation(uri, args, kwargs, result) {
  * Returns a tuple with optional items as one tuple for each length, because code generators treat all prefixItems as required.
  * @param {JsonSchema} tuple
  */
-function byLength(tuple) {
+function tuplesByLength(tuple) {
   const { prefixItems, minItems = 0 } = tuple;
   if (!prefixItems || minItems >= prefixItems.length) return tuple;
   const anyOf = [];

@@ -99,7 +99,7 @@ const stopErrors = new WeakSet();
  * Marks a request's error as caused by the stop of the Service, unless it came from a callee. It returns the error.
  * @param {unknown} error
  */
-function duringStop(error) {
+function markStopError(error) {
   if (error instanceof SessionLostError || (error instanceof CallError && error.notExecuted)) stopErrors.add(error);
   return error;
 }
@@ -148,5 +148,5 @@ function trace(error) {
 module.exports = {
   CANCELED, FEATURE_NOT_SUPPORTED, INVALID_ARGUMENT, INVALID_PAYLOAD, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED,
   TIMEOUT, UNAVAILABLE,
-  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, duringStop, isFromStop, notConnected, text, trace,
+  ApplicationError, CallError, NoTokenError, PayloadError, SessionLostError, markStopError, isFromStop, notConnected, text, trace,
 };

@@ -36,7 +36,7 @@ class Subscription {
   /** Whether a router has accepted the topic's subscription since this handler was added. */
   confirmed = false;
   /** Is called once, when half of the queue is free. @type {(() => void) | undefined} */
-  onRoom;
+  onQueueSpace;
   /** The error URI last passed to onRefused. An accepted SUBSCRIBE resets it. @type {string | undefined} */
   refusal;
 
@@ -157,9 +157,9 @@ class Subscription {
   #resumeQueueing() {
     if (this.#dropped > 0) this.#owner.logger.warn(`dropped ${this.#dropped} events of ${this.declaration.uri}`);
     this.#dropped = 0;
-    const { onRoom } = this;
-    this.onRoom = undefined;
-    onRoom?.();
+    const { onQueueSpace } = this;
+    this.onQueueSpace = undefined;
+    onQueueSpace?.();
   }
 
   /**

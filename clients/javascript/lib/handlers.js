@@ -8,14 +8,14 @@ const { Topic } = require('./topics');
 
 /** @import { SubscriptionDeclaration } from './events' */
 /** @import { Jobs } from './jobs' */
-/** @import { Declarations, Run, Step } from './run' */
+/** @import { Declarations, Run, SessionCallback } from './run' */
 /** @import { Session } from './session' */
 /** @typedef {WeakMap<object, string>} Refusals the URI of each handler's last refusal in a session */
 
 const FIRST_BACKOFF = 100;
 const MAX_BACKOFF = 2000;
-const FIRST_STEP_BACKOFF = 500;
-const MAX_STEP_BACKOFF = 30_000;
+const FIRST_CALLBACK_BACKOFF = 500;
+const MAX_CALLBACK_BACKOFF = 30_000;
 
 class Handlers {
   /** Maps "<match> <uri>" to the procedure. @type {Map<string, Procedure>} */
@@ -27,7 +27,7 @@ class Handlers {
   /** Maps "<match> <uri>" to the topic. @type {Map<string, Topic>} */
   #topics = new Map();
   /** The topics that may need a SUBSCRIBE. All others are up to date in the session #checkedSession. @type {Set<Topic>} */
-  #unchecked = new Set();
+  #dirtyTopics = new Set();
   /** @type {Session | undefined} */
   #checkedSession;
   /** @type {Map<SubscriptionDeclaration, {topic: Topic, subscription: Subscription}>} */
@@ -37,9 +37,9 @@ class Handlers {
   /** Set when a topic may need a SUBSCRIBE. */
   #changed = new Flag();
   /** The latest session in which each registration and subscription has had an answer. @type {Session | undefined} */
-  #answered;
+  #answeredSession;
   /** The procedure whose refused registration keeps the background jobs from requesting their lease. @type {Procedure | undefined} */
-  #awaited;
+  #procedureBlockingJobs;
 
   /**
    * @param {Declarations} declared
@@ -75,7 +75,7 @@ class Handlers {
     const subscription = new Subscription(declaration, this.#run);
     this.#subscriptions.set(declaration, { topic, subscription });
     topic.add(subscription);
-    this.#unchecked.add(topic);
+    this.#dirtyTopics.add(topic);
     this.#run.ready.clear();
     this.#changed.set();
     // Send SUBSCRIBE now, so that it precedes the program's next call. If it is refused, serve logs that and retries.
@@ -98,9 +98,9 @@ class Handlers {
     const topic = new Topic(uri, match, () => {
       if (topic.idle) {
         this.#topics.delete(key);
-        this.#unchecked.delete(topic);
+        this.#dirtyTopics.delete(topic);
       } else {
-        this.#unchecked.add(topic);
+        this.#dirtyTopics.add(topic);
       }
       this.#changed.set();
     });
@@ -108,20 +108,20 @@ class Handlers {
     return topic;
   }
 
-  /** @param {Step} step */
-  addStep(step) {
-    if (this.#answered) void this.#runStep(step, this.#answered);
+  /** @param {SessionCallback} step */
+  addSessionCallback(step) {
+    if (this.#answeredSession) void this.#runSessionCallback(step, this.#answeredSession);
   }
 
   /**
    * Runs an onSession callback, and retries it until it succeeds, the session is no longer current or the service stops.
-   * @param {Step} step
+   * @param {SessionCallback} step
    * @param {Session} session
    */
-  async #runStep(step, session) {
+  async #runSessionCallback(step, session) {
     const { logger, stopping } = this.#run;
-    let backoff = FIRST_STEP_BACKOFF;
-    while (this.#declared.steps.has(step) && !session.retired.isSet && !stopping.isSet) {
+    let backoff = FIRST_CALLBACK_BACKOFF;
+    while (this.#declared.sessionCallbacks.has(step) && !session.retired.isSet && !stopping.isSet) {
       try {
         await session.hold.runExempt(() => step.run.call(null));
         return;
@@ -129,7 +129,7 @@ class Handlers {
         logger.error(`a step of onSession failed; next attempt in ${backoff / 1000} s: ${trace(error)}`);
       }
       await waitAny([session.retired, stopping], backoff);
-      backoff = Math.min(2 * backoff, MAX_STEP_BACKOFF);
+      backoff = Math.min(2 * backoff, MAX_CALLBACK_BACKOFF);
     }
   }
 
@@ -145,23 +145,23 @@ class Handlers {
     /** @type {Refusals} */
     const refusals = new WeakMap();
     // After a change of router, retried calls wait until the new session is set up. With nothing to set up, lift that delay at once.
-    if (this.#declared.steps.size + this.procedures.size + this.#topics.size === 0) session.hold.end();
+    if (this.#declared.sessionCallbacks.size + this.procedures.size + this.#topics.size === 0) session.hold.end();
     while (!stopping.isSet && !session.retired.isSet) {
       const missing = this.#missing(session); // reads session.revoked, so it must precede the clear
       session.revoked.clear();
       this.#changed.clear();
       await Promise.all(missing.map((handler) => this.#open(handler, session, refusals)));
-      if (jobs) this.#offer(jobs, session, refusals);
+      if (jobs) this.#updateLeaseCandidates(jobs, session, refusals);
       this.#noteAnswered(session);
       if (missing.every((handler) => handler.isOpen(session)) && !this.#changed.isSet) {
         const counts = `procedures: ${this.procedures.size}, topics: ${this.#topics.size}`;
         if (missing.length > 0 && !announced) logger.info(`ready (${counts})`);
-        this.#unchecked.clear();
+        this.#dirtyTopics.clear();
         ready.set();
         await waitAny([session.revoked, session.retired, this.#changed]);
         announced = !session.revoked.isSet && !session.retired.isSet;
         if (announced) continue;
-        if (!session.retired.isSet && !session.routerStops.isSet) logger.warn('the router has removed a registration or subscription');
+        if (!session.retired.isSet && !session.routerStopping.isSet) logger.warn('the router has removed a registration or subscription');
         ready.clear();
         jobs?.offer(undefined, []);
       }
@@ -177,19 +177,19 @@ class Handlers {
    * @param {Session} session
    */
   #missing(session) {
-    const candidates = session !== this.#checkedSession || session.revoked.isSet ? this.#topics : this.#unchecked;
+    const candidates = session !== this.#checkedSession || session.revoked.isSet ? this.#topics : this.#dirtyTopics;
     const topics = [...candidates.values()].filter((topic) => !topic.isOpen(session));
     this.#checkedSession = session;
-    this.#unchecked = new Set(topics);
+    this.#dirtyTopics = new Set(topics);
     return [...topics, ...[...this.procedures.values()].filter((procedure) => !procedure.isOpen(session))];
   }
 
   /** @param {Session} session */
   #noteAnswered(session) {
-    if (this.#answered === session || session.retired.isSet) return;
-    this.#answered = session;
+    if (this.#answeredSession === session || session.retired.isSet) return;
+    this.#answeredSession = session;
     this.#onAnswered();
-    const steps = [...this.#declared.steps].map((step) => this.#runStep(step, session));
+    const steps = [...this.#declared.sessionCallbacks].map((step) => this.#runSessionCallback(step, session));
     void Promise.all(steps).then(() => session.hold.end());
   }
 
@@ -201,7 +201,7 @@ class Handlers {
    * @param {Session} session
    * @param {Refusals} refusals
    */
-  #offer(jobs, session, refusals) {
+  #updateLeaseCandidates(jobs, session, refusals) {
     const procedures = [...this.procedures.values()];
     const delayed = procedures.some((procedure) => !procedure.isOpen(session) && refusals.get(procedure) === 'wamp.error.unavailable');
     if (delayed) return;
@@ -209,8 +209,8 @@ class Handlers {
     const refused = candidates.findIndex((procedure) => !procedure.isOpen(session));
     jobs.offer(session, refused < 0 ? candidates : candidates.slice(0, refused));
     const awaited = refused === 0 && refusals.has(candidates[0]) ? candidates[0] : undefined;
-    if (awaited && awaited !== this.#awaited) this.#run.logger.warn(`no job runs until ${awaited.uri} is registered`);
-    this.#awaited = awaited;
+    if (awaited && awaited !== this.#procedureBlockingJobs) this.#run.logger.warn(`no job runs until ${awaited.uri} is registered`);
+    this.#procedureBlockingJobs = awaited;
   }
 
   /**

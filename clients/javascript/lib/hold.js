@@ -10,12 +10,12 @@
 const { Flag, waitAny } = require('./flag');
 const { platform } = require('./node/index');
 
-const MAX_HOLD = 1000;
+const MAX_SETUP_WAIT = 1000;
 // A call waits for the setup of a new session for at most this fraction of its remaining timeout.
-const MAX_SHARE = 0.25;
+const MAX_TIMEOUT_FRACTION = 0.25;
 
 /** The queue of calls that wait for the setup of a new session. No call waits until begin is called. */
-class Hold {
+class SetupGate {
   #until = -Infinity;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
@@ -25,16 +25,16 @@ class Hold {
   #uris = new Map();
   /** The URI prefixes of the pattern registrations that the retried calls matched. @type {Set<string>} */
   #prefixes = new Set();
-  /** Stores true inside onSession steps. It is separate from the storage of scope.js, so that end() can disable it. */
-  #inStep = platform.createStorage();
+  /** Stores true inside onSession callbacks. It is separate from the storage of scope.js, so that end() can disable it. */
+  #inSessionCallback = platform.createStorage();
 
   get #active() {
     return performance.now() < this.#until;
   }
 
   begin() {
-    this.#until = performance.now() + MAX_HOLD;
-    this.#timer = setTimeout(() => this.end(), MAX_HOLD); // an onSession step may never return
+    this.#until = performance.now() + MAX_SETUP_WAIT;
+    this.#timer = setTimeout(() => this.end(), MAX_SETUP_WAIT); // an onSession callback may never return
   }
 
   /** Lets all waiting calls proceed, and stops delaying new ones. */
@@ -43,26 +43,26 @@ class Hold {
     clearTimeout(this.#timer);
     for (const waiter of this.#waiters) waiter.set();
     this.#waiters.clear();
-    this.#inStep.disable?.();
+    this.#inSessionCallback.disable?.();
   }
 
   /**
-   * Runs an onSession step whose calls bypass the queue. It uses #inStep only while calls are delayed, because an enabled AsyncLocalStorage
-   * slows down all promises.
+   * Runs an onSession callback whose calls bypass the queue. It uses #inSessionCallback only while calls are delayed, because
+   * an enabled AsyncLocalStorage slows down all promises.
    * @param {() => unknown} step
    */
   runExempt(step) {
-    return this.#active ? this.#inStep.run(true, step) : step();
+    return this.#active ? this.#inSessionCallback.run(true, step) : step();
   }
 
   /**
-   * Reports whether a call has to wait for the session's setup. handedBack is true if the previous session returned it unexecuted.
+   * Reports whether a call has to wait for the session's setup. returnedUnexecuted is true if the previous session returned it unexecuted.
    * @param {string} uri
-   * @param {boolean} handedBack
+   * @param {boolean} returnedUnexecuted
    */
-  delays(uri, handedBack) {
-    if (handedBack && this.#active) return true;
-    if (this.#uris.size === 0 || this.#inStep.getStore()) return false;
+  delays(uri, returnedUnexecuted) {
+    if (returnedUnexecuted && this.#active) return true;
+    if (this.#uris.size === 0 || this.#inSessionCallback.getStore()) return false;
     return this.#uris.has(uri) || [...this.#prefixes].some((prefix) => uri.startsWith(prefix));
   }
 
@@ -77,7 +77,7 @@ class Hold {
     if (typeof prefix === 'string') this.#prefixes.add(prefix);
     const now = performance.now();
     const mayBeUnrelated = prefix === undefined && this.#prefixes.has('') && !this.#uris.has(uri);
-    const maxWait = mayBeUnrelated ? 0 : Math.min(this.#until - now, (deadline - now) * MAX_SHARE);
+    const maxWait = mayBeUnrelated ? 0 : Math.min(this.#until - now, (deadline - now) * MAX_TIMEOUT_FRACTION);
     const waiter = new Flag();
     this.#waiters.add(waiter);
     this.#count(uri, 1);
@@ -110,4 +110,4 @@ class Hold {
   }
 }
 
-module.exports = { Hold };
+module.exports = { SetupGate };

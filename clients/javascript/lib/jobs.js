@@ -18,14 +18,14 @@ const { scopes } = require('./scope');
 /** @typedef {{run: Job, running: boolean, due: number, backoff: number}} JobState */
 
 // The share of the lease's duration that a job may use. The rest is left for it to stop.
-const USABLE_SHARE = 0.9;
+const USABLE_LEASE_FRACTION = 0.9;
 const RESTART_PAUSE = 1000; // milliseconds before restarting a job that has returned by itself
 const FIRST_BACKOFF = 500;
 const MAX_BACKOFF = 30_000;
 // The maximum milliseconds before restarting a job that has failed after running longer than MAX_BACKOFF. The pause lets routers give the
 // job to another instance of a load-balanced service.
 const LONG_RUN_BACKOFF = 2000;
-const STABLE_RUN = 300_000; // a job that has run for more milliseconds than this gets its restart backoff reset
+const BACKOFF_RESET_AFTER = 300_000; // a job that has run for more milliseconds than this gets its restart backoff reset
 const REFUSED_PAUSE = 500; // milliseconds to wait after a failed lease request
 const RECALLED_PAUSE = 50; // milliseconds to wait after a lease that had to be released as soon as it was granted
 
@@ -94,7 +94,7 @@ class Jobs {
   #candidates = [];
   /** Maps each procedure for which the router has no lease to grant to the error of the lease request. @type {Map<Procedure, CallError>} */
   #leaseless = new Map();
-  #offered = new Flag();
+  #candidatesChanged = new Flag();
   /** True if a job has failed since the last lease request. The next request reports that for the service's status. */
   #failed = false;
   /** The error URI of the last logged refusal of the lease. */
@@ -122,7 +122,7 @@ class Jobs {
     this.#session = registered.length > 0 ? session : undefined;
     this.#candidates = registered;
     this.#leaseless.clear();
-    this.#offered.set();
+    this.#candidatesChanged.set();
   }
 
   /** Resolves when the service is stopping, the jobs have returned and the lease is released. */
@@ -130,8 +130,8 @@ class Jobs {
     while (!this.#stopping.isSet) {
       const pause = this.#untilDue();
       if (!this.#session || this.#session.retired.isSet) {
-        this.#offered.clear();
-        await waitAny([this.#offered, this.#stopping]);
+        this.#candidatesChanged.clear();
+        await waitAny([this.#candidatesChanged, this.#stopping]);
       } else if (pause > 0) {
         await waitAny([this.#stopping], pause);
       } else {
@@ -229,7 +229,7 @@ class Jobs {
     } catch (error) {
       if (lease.lost && /** @type {any} */ (error)?.name === 'AbortError') return;
       const ran = performance.now() - began;
-      if (ran > STABLE_RUN) job.backoff = FIRST_BACKOFF;
+      if (ran > BACKOFF_RESET_AFTER) job.backoff = FIRST_BACKOFF;
       else if (ran > MAX_BACKOFF) job.backoff = Math.min(job.backoff, LONG_RUN_BACKOFF);
       this.#failed = true;
       this.#logger.error(`job ${job.run.name || 'without a name'} failed; next attempt in ${job.backoff / 1000} s: ${trace(error)}`);
@@ -273,10 +273,10 @@ class Jobs {
       const [, , , [answer]] = await this.#call(session, procedure, 'wamp.service.lease', { wait: true });
       this.#refusal = '';
       this.#leaseless.clear();
-      return { held: answer.held, term: answer.term, recalled: answer.release, until: sent + USABLE_SHARE * answer.duration };
+      return { held: answer.held, term: answer.term, recalled: answer.release, until: sent + USABLE_LEASE_FRACTION * answer.duration };
     } catch (error) {
       // A refusal is expected while the client moves to another router, because the stopping router removes its registrations.
-      if (!(error instanceof CallError) || error instanceof SessionLostError || session.routerStops.isSet) return undefined;
+      if (!(error instanceof CallError) || error instanceof SessionLostError || session.routerStopping.isSet) return undefined;
       if (error.error === INVALID_ARGUMENT) this.#leaseless.set(procedure, error); // the procedure belongs to no WampService
       else this.#logRefusal(error);
       return undefined;

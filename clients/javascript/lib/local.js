@@ -87,7 +87,7 @@ class LocalSession {
    * @param {Request} _
    * @param {boolean} behind
    */
-  setBehind(_, behind) {
+  setReaderLagging(_, behind) {
     this.backlog = behind ? Infinity : 0;
   }
 }

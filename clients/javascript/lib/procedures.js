@@ -45,7 +45,7 @@ class Procedure {
   #session;
   #registration = 0;
   /** The latest REGISTER. @type {Request | undefined} */
-  #opening;
+  #registerRequest;
 
   /**
    * @param {ProcedureDeclaration} declaration
@@ -64,7 +64,7 @@ class Procedure {
 
   /** Whether the router has refused the REGISTER with x_no_lease, which means that jobs cannot get a lease through this procedure. */
   get refusedWithoutLease() {
-    return this.#opening?.errorDetails?.x_no_lease === true;
+    return this.#registerRequest?.errorDetails?.x_no_lease === true;
   }
 
   /** @param {Session} session */
@@ -75,17 +75,17 @@ class Procedure {
   /** @param {Session} session */
   async open(session) {
     const { match, invoke, concurrency } = this.#options;
-    this.#opening = session.request(REGISTER, fields({ match, invoke, concurrency }, this.uri), (registered) => {
+    this.#registerRequest = session.request(REGISTER, fields({ match, invoke, concurrency }, this.uri), (registered) => {
       this.#session = session;
       this.#registration = registered[2];
       session.callees.set(this.#registration, (message) => this.begin(session, message));
     });
-    await this.#opening.answer;
+    await this.#registerRequest.answer;
   }
 
   /** @param {Session} session */
   async close(session) {
-    await Promise.allSettled([this.#opening?.answer]);
+    await Promise.allSettled([this.#registerRequest?.answer]);
     if (!this.isOpen(session)) return;
     await session.request(UNREGISTER, fields(this.#registration)).answer.catch(() => {}); // after an error, the registration is gone too
   }
@@ -285,7 +285,7 @@ async function stream(session, request, items, { details, signal }, onLoss) {
       size = byteLength(encode(YIELD, request, toPayload(collected, onLoss), session.maxMessageSize));
     }
     while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
-    if ('protectLease' in session) await session.protectLease();
+    if ('throttleForLease' in session) await session.throttleForLease();
     await platform.yieldToLoop(); // a generator that never waits must not block renewals of the lease
     throwIfAborted(signal);
   }

@@ -4,13 +4,13 @@
 const FIRST_BACKOFF = 50;
 const MAX_BACKOFF = 1000;
 
-class Route {
+class AddressRotation {
   #addresses;
   #spread;
   /** The addresses that this round of attempts has yet to try. @type {string[]} */
-  #round = [];
+  #untried = [];
   /** @type {string | undefined} */
-  #lost;
+  #lastAddress;
   #backoff = FIRST_BACKOFF;
 
   /**
@@ -23,14 +23,14 @@ class Route {
   }
 
   next() {
-    if (this.#round.length === 0) this.#round = attemptOrder(this.#addresses, this.#spread, this.#lost);
-    return /** @type {string} */ (this.#round.shift());
+    if (this.#untried.length === 0) this.#untried = attemptOrder(this.#addresses, this.#spread, this.#lastAddress);
+    return /** @type {string} */ (this.#untried.shift());
   }
 
   /** Records that an attempt has failed, and returns the milliseconds to wait. */
   fail() {
     const pause = this.#backoff * Math.random();
-    if (this.#round.length === 0) this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
+    if (this.#untried.length === 0) this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
     return pause;
   }
 
@@ -39,8 +39,8 @@ class Route {
    * @param {string} lost
    */
   restart(lost) {
-    this.#lost = lost;
-    this.#round = [];
+    this.#lastAddress = lost;
+    this.#untried = [];
     this.#backoff = FIRST_BACKOFF;
   }
 }
@@ -59,4 +59,4 @@ function attemptOrder(addresses, spread, lost) {
     .map(({ address }) => address);
 }
 
-module.exports = { MAX_BACKOFF, Route, attemptOrder };
+module.exports = { MAX_BACKOFF, AddressRotation, attemptOrder };

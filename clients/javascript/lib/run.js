@@ -3,7 +3,7 @@
 const { callEach, callInstance } = require('./addressed');
 const { Connection } = require('./connection');
 const { Deadlines } = require('./deadlines');
-const { duringStop, notConnected } = require('./errors');
+const { markStopError, notConnected } = require('./errors');
 const { Counter, Flag, settled, waitAny } = require('./flag');
 const { Handlers } = require('./handlers');
 const { Jobs } = require('./jobs');
@@ -22,14 +22,14 @@ const { sending } = require('./traces');
 /** @import { Publication } from './publications' */
 /** @import { Settings } from './settings' */
 
-/** @typedef {{run: () => unknown}} Step a function added with onSession */
+/** @typedef {{run: () => unknown}} SessionCallback a function added with onSession */
 
 /**
  * The handlers, jobs and hooks declared on a Service, which all its runs share.
  * @typedef {object} Declarations
  * @property {Map<string, ProcedureDeclaration>} procedures by match and URI
  * @property {Set<SubscriptionDeclaration>} subscriptions
- * @property {Set<Step>} steps
+ * @property {Set<SessionCallback>} sessionCallbacks
  * @property {Job[]} jobs
  * @property {Hook[]} hooks the outermost one first
  */
@@ -41,7 +41,7 @@ const RESTART_TIMEOUT = 2000;
 
 /** @returns {Declarations} */
 function noDeclarations() {
-  return { procedures: new Map(), subscriptions: new Set(), steps: new Set(), jobs: [], hooks: [] };
+  return { procedures: new Map(), subscriptions: new Set(), sessionCallbacks: new Set(), jobs: [], hooks: [] };
 }
 
 /** The connection, handlers and jobs of a started Service. Each start uses a new Run. */
@@ -71,7 +71,7 @@ class Run {
    */
   #previous;
   /** After a restart of the Service, the previous Run for as long as it is still stopping. @type {Run | undefined} */
-  #unfinished;
+  #stoppingRun;
   /** True once a stop has finished waiting for the jobs, if any. */
   #jobsReturned = false;
   /** True from the moment at which a stopping service begins to unregister. */
@@ -114,9 +114,9 @@ class Run {
     }
     if (jobs.length > 0) this.#jobs = new Jobs(jobs, this, this.stopping);
     this.#previous = previous;
-    this.#unfinished = previous;
+    this.#stoppingRun = previous;
     void previous?.running?.then(() => {
-      this.#unfinished = undefined;
+      this.#stoppingRun = undefined;
     });
     this.active = true;
     this.#report('connecting');
@@ -125,7 +125,7 @@ class Run {
 
   /** Ends the sessions of a stopping run and of earlier ones. That fails open calls, and aborts handlers and jobs. */
   disconnect() {
-    this.#unfinished?.disconnect();
+    this.#stoppingRun?.disconnect();
     void this.connection.leave();
   }
 
@@ -140,9 +140,9 @@ class Run {
     this.#served.unsubscribe(declaration);
   }
 
-  /** @param {Step} step */
-  addStep(step) {
-    this.#served.addStep(step);
+  /** @param {SessionCallback} step */
+  addSessionCallback(step) {
+    this.#served.addSessionCallback(step);
   }
 
   /**
@@ -201,7 +201,7 @@ class Run {
       const { connection } = this;
       await sending(publication.topic, { kind: 'PRODUCER', connection }, (trace) => this.#publisher.publish(publication, trace));
     } catch (error) {
-      throw this.stopping.isSet ? duringStop(error) : error;
+      throw this.stopping.isSet ? markStopError(error) : error;
     } finally {
       this.requests.done();
     }
@@ -211,7 +211,7 @@ class Run {
   async #refuse() {
     if (!this.running) throw new Error('the Service is not started: use run(main) or start()');
     await waitAny([], STOPPED_PAUSE);
-    throw duringStop(notConnected('the service has stopped'));
+    throw markStopError(notConnected('the service has stopped'));
   }
 
   #reportOffline() {
@@ -228,7 +228,7 @@ class Run {
     }
     this.#served.begin();
     const connecting = this.connection.run();
-    void explainSlowStop(this.stopping, this.#closed, () => this.#awaited(), this.logger);
+    void explainSlowStop(this.stopping, this.#closed, () => this.#describeStopBlockers(), this.logger);
     // Calls are served until the jobs have returned, because no standby takes over before then.
     await (this.#jobs?.run() ?? waitAny([this.stopping]));
     this.#jobsReturned = true;
@@ -246,7 +246,7 @@ class Run {
   }
 
   /** Describes what a stop waits for, or returns '' if no code of the program is running. */
-  #awaited() {
+  #describeStopBlockers() {
     if (this.#jobs && !this.#jobsReturned) return 'the jobs';
     return this.handlers.busy ? `the handlers of ${this.handlers.uris.join(', ')}` : '';
   }

@@ -41,7 +41,7 @@ class Service {
   #state;
   /** The state of the Service's latest start, or of its first one if that is still to come. */
   #run;
-  #unsendable = new Throttle((line) => this.#settings.logger.error(line));
+  #publishErrorLog = new Throttle((line) => this.#settings.logger.error(line));
 
   static {
     replaceRun = (service, create) => {
@@ -79,7 +79,7 @@ class Service {
   }
 
   set state(value) {
-    hide(this, 'state', value);
+    shadowGetter(this, 'state', value);
   }
 
   get refusal() {
@@ -87,7 +87,7 @@ class Service {
   }
 
   set refusal(value) {
-    hide(this, 'refusal', value);
+    shadowGetter(this, 'refusal', value);
   }
 
   /** @param {api.StateListener} listener */
@@ -100,9 +100,9 @@ class Service {
   onSession(action) {
     checkFunction(action);
     const step = { run: action };
-    this.#declared.steps.add(step);
-    this.#run.addStep(step);
-    return () => void this.#declared.steps.delete(step);
+    this.#declared.sessionCallbacks.add(step);
+    this.#run.addSessionCallback(step);
+    return () => void this.#declared.sessionCallbacks.delete(step);
   }
 
   get term() {
@@ -270,7 +270,7 @@ class Service {
       const failure = Promise.reject(error);
       if (error?.cause instanceof PayloadError) {
         // Log an event that cannot be encoded: an unhandled rejection would end a process that does not await publish().
-        this.#unsendable.log(`cannot publish to ${topic}: ${error.message}`);
+        this.#publishErrorLog.log(`cannot publish to ${topic}: ${error.message}`);
         failure.catch(() => {});
       }
       return failure;
@@ -329,7 +329,7 @@ class Service {
  * @param {string} name
  * @param {unknown} value
  */
-function hide(service, name, value) {
+function shadowGetter(service, name, value) {
   Object.defineProperty(service, name, { value, writable: true, enumerable: true, configurable: true });
 }
 

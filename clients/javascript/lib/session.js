@@ -5,12 +5,12 @@
 'use strict';
 const { CallError, NO_AVAILABLE_CALLEE, NoTokenError, PayloadError, SessionLostError, TIMEOUT, UNAVAILABLE, text } = require('./errors');
 const { Flag } = require('./flag');
-const { Hold } = require('./hold');
+const { SetupGate } = require('./hold');
 const { decode, encode } = require('./json');
 const messages = require('./messages');
 const { platform } = require('./node/index');
 const { OpenSubscribes } = require('./sharing');
-const { Watch } = require('./watch');
+const { SilenceWatch } = require('./watch');
 
 /** @import { Kwargs } from '..' */
 /** @import { SessionAdapter } from './platform' */
@@ -56,7 +56,7 @@ class Request {
   /** The session has ended, and the router has certainly not executed the request. */
   unsent = false;
   /** True if the router has returned the call unexecuted, because the session is ending or moving to another router. */
-  handedBack = false;
+  returnedUnexecuted = false;
   /** The details of the router's ERROR. @type {Kwargs | undefined} */
   errorDetails;
 
@@ -88,11 +88,11 @@ class Session {
   /** The session has ended, or stays open only for the answers to its calls. Nothing is registered or subscribed in it. */
   retired = new Flag();
   /** Set when the router announces that it is stopping, and asks the client to move to another router. */
-  routerStops = new Flag();
+  routerStopping = new Flag();
   /** True once the client has asked the stopping router to complete the move to another router. New requests would be refused. */
   moving = false;
   /** Delays retried calls until the session is set up. It is active only in the session that replaces one at a stopping router. */
-  hold = new Hold();
+  hold = new SetupGate();
   /** The program has used this session through Autobahn. */
   shared = false;
   /** Set when the router has revoked a registration or subscription. */
@@ -120,13 +120,13 @@ class Session {
   #requests = new Map();
   #lastId = 0;
   /** The open streams whose readers are far behind. @type {Set<Request>} */
-  #behind = new Set();
+  #laggingStreams = new Set();
   #reading = true;
   #leaving = false;
   #authenticator;
   #predecessor;
   #socket;
-  /** @type {Watch | undefined} */
+  /** @type {SilenceWatch | undefined} */
   #watch;
   /** @type {SessionAdapter | undefined} */
   #adapter;
@@ -163,7 +163,7 @@ class Session {
    * Reports whether the program has a subscription through Autobahn too.
    * @param {number} subscription
    */
-  autobahnShares(subscription) {
+  autobahnSubscribes(subscription) {
     return this.#adapter?.hasSubscription(subscription) ?? false;
   }
 
@@ -173,7 +173,7 @@ class Session {
    * @param {number} subscription
    */
   unsubscribe(key, subscription) {
-    if (this.subscribers.has(subscription) || this.autobahnShares(subscription) || this.openSubscribes.defer(key, subscription)) return;
+    if (this.subscribers.has(subscription) || this.autobahnSubscribes(subscription) || this.openSubscribes.defer(key, subscription)) return;
     this.request(messages.UNSUBSCRIBE, `,${subscription}`).answer.catch(() => {}); // after an error, the subscription is gone too
   }
 
@@ -183,22 +183,22 @@ class Session {
   }
 
   /** Waits for the router to catch up with a stream's partial results, so that a lease renewal is not delayed behind them. */
-  async protectLease() {
+  async throttleForLease() {
     if (this.hasJob) await this.#socket.awaitRouter?.();
   }
 
   /** Whether the page was suspended, and the router has not answered since. */
-  get isSuspect() {
-    return this.#watch?.isSuspect() ?? false;
+  get mayBeDead() {
+    return this.#watch?.mayBeDead() ?? false;
   }
 
   /**
    * Ends the session when the router has sent nothing for a time.
    * @param {number} timeout in milliseconds
-   * @param {() => void} onConfirmed called when isSuspect has become false
+   * @param {() => void} onConfirmed called when mayBeDead has become false
    */
   watch(timeout, onConfirmed) {
-    this.#watch = new Watch(this.#socket, timeout, {
+    this.#watch = new SilenceWatch(this.#socket, timeout, {
       isReading: () => this.#reading,
       probe: () => this.request(messages.UNSUBSCRIBE, `,${NO_SUBSCRIPTION}`).answer,
       onConfirmed,
@@ -289,7 +289,7 @@ class Session {
     if (!this.#requests.has(request.id)) return;
     request.onAnswer = undefined;
     this.send(CANCEL, request.id, ',{}');
-    this.setBehind(request, false);
+    this.setReaderLagging(request, false);
   }
 
   /**
@@ -311,9 +311,9 @@ class Session {
    * @param {Request} request
    * @param {boolean} behind
    */
-  setBehind(request, behind) {
-    if (behind && this.#requests.has(request.id)) this.#behind.add(request);
-    else this.#behind.delete(request);
+  setReaderLagging(request, behind) {
+    if (behind && this.#requests.has(request.id)) this.#laggingStreams.add(request);
+    else this.#laggingStreams.delete(request);
     this.#updateReading();
   }
 
@@ -322,8 +322,8 @@ class Session {
    * one call, and the answers that renew a lease arrive on the same socket.
    */
   #updateReading() {
-    const otherWork = this.shared || this.callees.size + this.subscribers.size > 0 || this.#requests.size > this.#behind.size;
-    const reading = this.#behind.size === 0 || otherWork;
+    const otherWork = this.shared || this.callees.size + this.subscribers.size > 0 || this.#requests.size > this.#laggingStreams.size;
+    const reading = this.#laggingStreams.size === 0 || otherWork;
     if (reading === this.#reading || !this.#socket.setReading) return;
     this.#reading = reading;
     this.#socket.setReading(reading);
@@ -376,7 +376,7 @@ class Session {
         this.callees.get(message[2])?.(message, data);
         return this.callees.has(message[2]);
       case messages.EVENT:
-        if (message[1] === NO_SUBSCRIPTION && message[3].topic === STOP_NOTICE) this.routerStops.set();
+        if (message[1] === NO_SUBSCRIPTION && message[3].topic === STOP_NOTICE) this.routerStopping.set();
         this.subscribers.get(message[1])?.(message, data);
         return false;
       case messages.INTERRUPT:
@@ -423,12 +423,12 @@ class Session {
     if (type !== ERROR) request.onAnswer?.(message, data);
     if (type === RESULT && message[2].progress) return true;
     this.#requests.delete(request.id);
-    if (this.#behind.size > 0) this.setBehind(request, false);
+    if (this.#laggingStreams.size > 0) this.setReaderLagging(request, false);
     if (type === ERROR) {
       request.errorDetails = message[3];
       const refused = this.#isRefusal(message[4], message[6]);
       // Routers before 0.9.0 do not send x_handed_back.
-      request.handedBack = refused && message[4] === UNAVAILABLE && (this.moving || message[3].x_handed_back === true);
+      request.returnedUnexecuted = refused && message[4] === UNAVAILABLE && (this.moving || message[3].x_handed_back === true);
       const args = message[5] ?? []; // with the detail enc_algo, the arguments are bytes and not an array
       request.reject(new CallError(message[4], Array.isArray(args) ? args : [args], message[6], refused));
     } else {

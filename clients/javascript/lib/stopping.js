@@ -6,7 +6,7 @@ const { Counter, waitAny } = require('./flag');
 /** @import { Flag } from './flag' */
 
 // The interval in milliseconds at which a slow stop checks and logs the jobs or handlers that delay it.
-const STOP_CHECK = 5000;
+const STOP_CHECK_INTERVAL = 5000;
 
 /** Counts the running handlers of each procedure and topic. */
 class RunningHandlers {
@@ -57,7 +57,7 @@ async function explainSlowStop(stopping, finished, describe, logger) {
     const awaited = describe();
     if (awaited && awaited !== logged) logger.warn(`still stopping: waiting for ${awaited}`);
     logged = awaited;
-  }, STOP_CHECK);
+  }, STOP_CHECK_INTERVAL);
   checks.unref?.(); // a handler that is stuck must not keep Node.js alive after a stop with a timeout
   await waitAny([finished]);
   clearInterval(checks);

@@ -56,7 +56,7 @@ async function* read(call, perform, limit) {
     }
     items.push(null, text, message);
     arrived.set();
-    if (items.halfFull) call.setBehind(true);
+    if (items.halfFull) call.setReaderLagging(true);
   };
   const result = perform(call);
   const ended = settled(result);
@@ -68,7 +68,7 @@ async function* read(call, perform, limit) {
     }
     throwIfAborted(call.signal); // an abort also discards the queued items of a call that has ended
     const item = toValue(/** @type {any[]} */ (items.pop().message));
-    call.setBehind(items.halfFull);
+    call.setReaderLagging(items.halfFull);
     yield item;
   }
   if (call.reason === READER_CLOSED) return;

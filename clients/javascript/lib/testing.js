@@ -23,7 +23,7 @@ const { sending } = require('./traces');
 /** @import { Handler } from '..' */
 /** @import { SubscriptionDeclaration } from './events' */
 /** @import { Publication } from './publications' */
-/** @import { Declarations, Step } from './run' */
+/** @import { Declarations, SessionCallback } from './run' */
 /** @import { Settings } from './settings' */
 /** @import { TestCallee } from './testpools' */
 /** @typedef {{topic: string, position: string, data: string}} Delivered */
@@ -44,11 +44,11 @@ class TestRun extends Run {
    */
   readers = new Map();
   readerAdded = new Flag();
-  /** The errors not yet thrown to the test, from onSession steps and from handlers of the Service's own events. @type {unknown[]} */
+  /** The errors not yet thrown to the test, from onSession callbacks and from handlers of the Service's own events. @type {unknown[]} */
   failures = [];
   #procedures;
-  /** The steps of onSession that have begun. @type {Map<Step, Promise<unknown>>} */
-  #steps = new Map();
+  /** The onSession callbacks that have begun. @type {Map<SessionCallback, Promise<unknown>>} */
+  #startedCallbacks = new Map();
   /** Settles when the handlers have processed the Service's own events. @type {Promise<unknown>} */
   #ownEvents = Promise.resolve();
 
@@ -144,13 +144,13 @@ class TestRun extends Run {
     return Promise.all(handlers.map((declaration) => pass(declaration, event)));
   }
 
-  /** Runs the steps of onSession that have not begun, and waits for all. */
-  async runSteps() {
-    for (const step of this.declared.steps) {
-      if (this.#steps.has(step)) continue;
-      this.#steps.set(step, Promise.resolve().then(() => step.run.call(null)).catch((error) => this.failures.push(error)));
+  /** Runs the onSession callbacks that have not begun, and waits for all. */
+  async runSessionCallbacks() {
+    for (const step of this.declared.sessionCallbacks) {
+      if (this.#startedCallbacks.has(step)) continue;
+      this.#startedCallbacks.set(step, Promise.resolve().then(() => step.run.call(null)).catch((error) => this.failures.push(error)));
     }
-    await Promise.all(this.#steps.values());
+    await Promise.all(this.#startedCallbacks.values());
     this.#throwFailure();
   }
 
@@ -209,7 +209,7 @@ class TestClient {
   }
 
   async settle() {
-    if (this.#run.realistic) await this.#run.runSteps();
+    if (this.#run.realistic) await this.#run.runSessionCallbacks();
     await this.#run.finishEvents();
   }
 
@@ -262,7 +262,7 @@ class TestClient {
    * @param {number} term
    */
   async #invoke(call, caller, term) {
-    if (this.#run.realistic) await this.#run.runSteps();
+    if (this.#run.realistic) await this.#run.runSessionCallbacks();
     return this.#run.invoke(call, (uri) => this.#run.ownCallees(uri), { _term: term, ...disclose('caller', caller) });
   }
 
@@ -276,7 +276,7 @@ class TestClient {
     checkOptions(options, ['kwargs', 'publisher', ...ATTRIBUTE_OPTIONS]);
     const run = this.#run;
     const payload = encodeArguments(args, options.kwargs, run.warnings.inValues(topic));
-    if (run.realistic) await run.runSteps();
+    if (run.realistic) await run.runSessionCallbacks();
     if (!admitsAttributes(toAttributeOptions(options), run.serviceAttributes)) return String(run.history.length);
     const event = run.store(topic, disclose('publisher', options.publisher), payload);
     await Promise.all([run.passToHandlers(event), ...run.readers.values()]);

@@ -10,7 +10,7 @@ const { CALL } = require('./messages');
 const MIN_PAUSE = 100;
 const MIN_RETRY_PAUSE = 1000;
 // The error of a router that is temporarily unable to verify a token. The same token may be accepted later.
-const UNDECIDED = 'wamp.error.authentication_failed';
+const TEMPORARY_AUTH_ERROR = 'wamp.error.authentication_failed';
 
 /**
  * Sends the router a fresh token after half of the current token's remaining lifetime. It returns when the session is no longer current or
@@ -43,7 +43,7 @@ async function renewToken(session) {
       pause = renewed / 2;
     } catch (error) {
       if (session.retired.isSet) return;
-      if (token !== undefined && error instanceof CallError && error.error !== UNDECIDED) {
+      if (token !== undefined && error instanceof CallError && error.error !== TEMPORARY_AUTH_ERROR) {
         denied = token;
         pause = Math.max(MIN_RETRY_PAUSE, left() / 2);
       }

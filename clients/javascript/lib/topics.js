@@ -26,7 +26,7 @@ class Topic {
   /** The id of the subscription, or 0. */
   #id = 0;
   /** The answer to the pending SUBSCRIBE. @type {Promise<unknown> | undefined} */
-  #opening;
+  #pendingSubscribe;
   /** True if the pending SUBSCRIBE was sent for removed handlers, and the current handlers need another history position. */
   #outdated = false;
   /** True while unsubscribed because the only handler's queue was full. The routers' history keeps the missed events. */
@@ -51,14 +51,14 @@ class Topic {
 
   /** Whether the topic has no handler and no pending SUBSCRIBE. */
   get idle() {
-    return this.subscriptions.size === 0 && !this.#opening;
+    return this.subscriptions.size === 0 && !this.#pendingSubscribe;
   }
 
   /** @param {Subscription} subscription */
   add(subscription) {
     const { position } = subscription;
     if (this.subscriptions.size === 0) {
-      if (this.#opening && position !== this.#position) this.#outdated = true;
+      if (this.#pendingSubscribe && position !== this.#position) this.#outdated = true;
       this.#position = position;
     }
     this.subscriptions.add(subscription);
@@ -103,7 +103,7 @@ class Topic {
    * @param {Session} session
    */
   async open(session) {
-    while (!this.isOpen(session)) await (this.#opening ?? this.#subscribe(session));
+    while (!this.isOpen(session)) await (this.#pendingSubscribe ?? this.#subscribe(session));
   }
 
   /** @param {Session} session */
@@ -125,7 +125,7 @@ class Topic {
       if (this.#settle()) this.#confirm(fresh, retained);
     });
     session.openSubscribes.begin(this.#key, request);
-    this.#opening = answer;
+    this.#pendingSubscribe = answer;
     answer.catch((error) => {
       session.openSubscribes.end(this.#key, request);
       this.#settle();
@@ -138,7 +138,7 @@ class Topic {
   /** Records that the SUBSCRIBE has succeeded or failed, and reports whether its subscription is still wanted. */
   #settle() {
     const wanted = this.subscriptions.size > 0 && !this.#outdated;
-    this.#opening = undefined;
+    this.#pendingSubscribe = undefined;
     this.#outdated = false;
     if (!wanted) this.#unsubscribe();
     return wanted;
@@ -173,7 +173,7 @@ class Topic {
     const details = message[3];
     if (details._position !== undefined && this.#pauseIfBehind()) return;
     if (this.#position !== undefined) this.#position = details._position ?? this.#position;
-    const alone = this.subscriptions.size === 1 && !this.#session?.autobahnShares(this.#id);
+    const alone = this.subscriptions.size === 1 && !this.#session?.autobahnSubscribes(this.#id);
     const decoded = alone ? message : undefined; // several handlers each decode a copy, because they may change the arguments
     for (const subscription of this.subscriptions) {
       if (details.retained !== true || this.#getRetained.has(subscription)) subscription.receive(details, data, decoded);
@@ -187,10 +187,10 @@ class Topic {
   #pauseIfBehind() {
     const [subscription] = this.subscriptions;
     if (this.subscriptions.size !== 1 || !subscription.full || !subscription.position) return false;
-    if (this.#session?.openSubscribes.has(this.#key) || this.#session?.autobahnShares(this.#id)) return false;
+    if (this.#session?.openSubscribes.has(this.#key) || this.#session?.autobahnSubscribes(this.#id)) return false;
     this.#paused = true;
     this.#unsubscribe();
-    subscription.onRoom = () => {
+    subscription.onQueueSpace = () => {
       this.#paused = false;
       this.#onChange();
     };

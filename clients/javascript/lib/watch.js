@@ -19,17 +19,17 @@ const { MAX_DELAY } = require('./flag');
  */
 
 // The silence timeout is divided into this many checks.
-const CHECKS = 8;
+const CHECKS_PER_TIMEOUT = 8;
 
-class Watch {
+class SilenceWatch {
   #socket;
   #timeout;
   #watched;
   #checks;
   #activity = 0;
-  #quiet = 0;
+  #silentChecks = 0;
   /** When the page last ran, by the wall clock. Other clocks can stop while the computer sleeps. */
-  #awake = Date.now();
+  #lastAwakeAt = Date.now();
   /**
    * The timeout of the request that checks the connection after the page was suspended. It is a separate timer, because a hidden tab delays
    * intervals more.
@@ -46,7 +46,7 @@ class Watch {
     this.#socket = socket;
     this.#timeout = timeout;
     this.#watched = watched;
-    this.#checks = setInterval(() => this.#check(), timeout / CHECKS);
+    this.#checks = setInterval(() => this.#check(), timeout / CHECKS_PER_TIMEOUT);
     socket.ping?.(); // a busy router sends heartbeats only to clients that have pinged
   }
 
@@ -55,10 +55,10 @@ class Watch {
     clearTimeout(this.#probeTimer);
   }
 
-  isSuspect() {
+  mayBeDead() {
     if (this.#socket.ping) return false;
-    const slept = Date.now() - this.#awake > this.#timeout;
-    this.#awake = Date.now();
+    const slept = Date.now() - this.#lastAwakeAt > this.#timeout;
+    this.#lastAwakeAt = Date.now();
     if (slept) this.#probeAfterSleep();
     return this.#probeTimer !== undefined;
   }
@@ -80,13 +80,13 @@ class Watch {
   }
 
   #check() {
-    this.isSuspect();
+    this.mayBeDead();
     const activity = this.#socket.activity;
     const reading = this.#watched.isReading();
-    this.#quiet = reading && activity === this.#activity ? this.#quiet + 1 : 1;
+    this.#silentChecks = reading && activity === this.#activity ? this.#silentChecks + 1 : 1;
     this.#activity = activity;
-    if (this.#quiet === 2 || !reading) this.#ping(); // without reading, only a write reveals a closed connection
-    if (this.#quiet === CHECKS) this.#watched.onSilence();
+    if (this.#silentChecks === 2 || !reading) this.#ping(); // without reading, only a write reveals a closed connection
+    if (this.#silentChecks === CHECKS_PER_TIMEOUT) this.#watched.onSilence();
   }
 
   #ping() {
@@ -95,4 +95,4 @@ class Watch {
   }
 }
 
-module.exports = { Watch };
+module.exports = { SilenceWatch };

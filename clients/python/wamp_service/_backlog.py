@@ -13,7 +13,7 @@ DEFAULT_LIMIT = 64 << 20
 _OVERHEAD = 256
 # A decoded message can take 30 times its encoded size. So queued messages stay decoded only up to this fraction of the
 # queue's size limit. Further ones are kept as bytes, and decoded again when they are read.
-_DECODED_SHARE = 1 / 64
+_DECODED_FRACTION = 1 / 64
 
 
 class Backlog(Generic[Tag]):
@@ -38,7 +38,7 @@ class Backlog(Generic[Tag]):
     def push(self, tag: Tag, data: bytes, decoded: Message | None = None) -> None:
         size = len(data) + _OVERHEAD
         self._size += size
-        small = not self._items or self._size <= self.limit * _DECODED_SHARE
+        small = not self._items or self._size <= self.limit * _DECODED_FRACTION
         self._items.append((tag, decoded if decoded and small else data, size))
 
     def pop(self) -> tuple[Tag, Message]:

@@ -44,7 +44,7 @@ _FIRST_BACKOFF = 0.02
 _MAX_BACKOFF = 0.5
 # A call is retried only if at least this many seconds remain. Otherwise the retry would time out, and hide the more
 # informative error of the previous attempt.
-_MIN_ATTEMPT = 0.1
+_MIN_RETRY_TIME = 0.1
 # The router's timeout error says whether the call was executed. To let it arrive, the local timer fires later: by a
 # quarter of the timeout, but at most by this many seconds.
 _MAX_GRACE = 1.0
@@ -81,12 +81,12 @@ class Call:
         self._timeout = timeout
         self._transaction_hash = transaction_hash or secrets.token_hex(16)
         # A call that has delivered a partial result is never retried: the caller would get that result twice.
-        self._progressed = False
+        self._got_partial_result = False
         self._deadline: float | None = None
         self._timer: asyncio.TimerHandle | None = None  # times out the current attempt
         self._open: tuple[Session | LocalSession, Request] | None = None  # the attempt that is under way
         # The session of the last attempt, if it is closing and has returned the call unexecuted. The retry avoids it.
-        self._ending: Session | None = None
+        self._closing_session: Session | None = None
         # The URI prefix of the pattern registration that the call matched, from the detail x_prefix of the last ERROR.
         # After a change of router, later calls with this prefix queue behind this call. See _hold.
         self._prefix: object = None
@@ -128,10 +128,10 @@ class Call:
             request.answer.set_exception(error)
             session.cancel(request)
 
-    def set_behind(self, behind: bool) -> None:
+    def set_reader_lagging(self, behind: bool) -> None:
         if self._open:
             session, request = self._open
-            session.set_behind(request, behind)
+            session.set_reader_lagging(request, behind)
 
     async def _retry(
         self, connection: Connection, local: Callable[[str], LocalSession | None], options: dict[str, Any]
@@ -148,11 +148,11 @@ class Call:
         failure = None
         while True:
             max_wait = retry_until - time.monotonic() if retry_until else DEFAULT_TIMEOUT
-            usable_now = local(self.uri) or (None if self._ending else connection.usable_now())
-            session = usable_now or await connection.wait(max_wait, sequence, self._ending)
+            usable_now = local(self.uri) or (None if self._closing_session else connection.usable_now())
+            session = usable_now or await connection.wait(max_wait, sequence, self._closing_session)
             if not session:
                 raise failure or connection.not_connected()
-            if isinstance(session, Session) and session.hold.delays(self.uri, self._ending is not None):
+            if isinstance(session, Session) and session.hold.delays(self.uri, self._closing_session is not None):
                 await session.hold.wait(self.uri, self._deadline, self._prefix)
             sent = time.monotonic()
             try:
@@ -162,15 +162,15 @@ class Call:
                 if failure and not failure.not_executed:  # an earlier attempt may have been executed
                     error.not_executed = False
                 failure = error
-                if retry and not retry_until and self._ending and self._ending.moving:
+                if retry and not retry_until and self._closing_session and self._closing_session.moving:
                     continue
-                if retry_until and self._ending and self._deadline is None:
+                if retry_until and self._closing_session and self._deadline is None:
                     retry_until += time.monotonic() - sent
                 retry_until = retry_until or time.monotonic() + DEFAULT_TIMEOUT
-                if not retry or time.monotonic() + _MIN_ATTEMPT >= retry_until:
+                if not retry or time.monotonic() + _MIN_RETRY_TIME >= retry_until:
                     raise
-            if not self._ending:
-                await asyncio.sleep(min(self._next_pause(), retry_until - time.monotonic() - _MIN_ATTEMPT))
+            if not self._closing_session:
+                await asyncio.sleep(min(self._next_pause(), retry_until - time.monotonic() - _MIN_RETRY_TIME))
 
     def _next_pause(self) -> float:
         """Returns the seconds between a failed attempt and the next one."""
@@ -179,7 +179,7 @@ class Call:
         return pause
 
     def _may_retry(self, error: CallError, abilities: Mapping[str, Any]) -> bool:
-        if self._progressed or error.error in (PAYLOAD_SIZE_EXCEEDED, TIMEOUT):
+        if self._got_partial_result or error.error in (PAYLOAD_SIZE_EXCEEDED, TIMEOUT):
             return False
         if self._addressed and error.error in _FINAL_IF_ADDRESSED:
             return False
@@ -189,7 +189,7 @@ class Call:
         return self._idempotent and (isinstance(error, SessionLostError) or error.error == CANCELED or perhaps_refused)
 
     async def _attempt(self, session: Session | LocalSession, options: dict[str, Any]) -> Any:
-        self._ending = None
+        self._closing_session = None
         # A router without x_addressed_calls would ignore the option x_callee and choose a callee itself.
         if self._addressed and session.abilities.get(ADDRESSED_CALLS) is not True:
             text = "the router cannot call a certain worker: that needs wamp-router 0.10.0"
@@ -203,8 +203,8 @@ class Call:
             try:
                 return value_of(await request.answer)
             except CallError as error:
-                if isinstance(session, Session) and session.has_handed_back(request, error):
-                    self._ending = session
+                if isinstance(session, Session) and session.returned_unexecuted(request, error):
+                    self._closing_session = session
                     self._prefix = (request.error_details or {}).get("x_prefix")
                     if session.abilities.get(ADDRESSED_CALLS) is not True:
                         # Routers before 0.10.0 do not send the URI prefix of the pattern registration that a returned
@@ -233,10 +233,10 @@ class Call:
             return
         # A partial result proves that the call was executed, so stop allowing extra time for the router's timeout
         # error.
-        if not self._progressed and self._timer and self._deadline:
+        if not self._got_partial_result and self._timer and self._deadline:
             self._timer.cancel()
             self._timer = asyncio.get_running_loop().call_later(self._deadline - time.monotonic(), self._time_out)
-        self._progressed = True
+        self._got_partial_result = True
         self.on_progress(result, data)
 
 

@@ -3,7 +3,7 @@
 Ctrl-C and systemd signal all processes of a service. Its children have to survive that, because open calls wait for
 them. But Process.terminate, on which Pool and ProcessPoolExecutor rely, has to end a child, and sends SIGTERM too. A
 handler cannot learn who has sent a signal. So terminate first sets a flag in memory that it shares with the child, and
-the child's handler, a _Shield, ignores SIGTERM until that flag is set.
+the child's handler, a _SigtermFilter, ignores SIGTERM until that flag is set.
 
 A handler runs only between two bytecodes, whereas SIGTERM's default action also ends a process in native code. So
 terminate kills a child whose shield has not reacted. A child that has installed its own handler is never killed.
@@ -30,7 +30,7 @@ from typing import Any
 _KILL_DELAY = 0.1
 # The maximum number of waits of _KILL_DELAY for a child in which SIGTERM is still pending.
 _MAX_WAITS = 10
-# The indexes into _Shield.flags, which parent and child share.
+# The indexes into _SigtermFilter.flags, which parent and child share.
 _TERMINATED = 0  # set by the parent when it calls terminate
 _REPLACED = 1  # set by the child while it has another handler for SIGTERM
 
@@ -40,13 +40,13 @@ class _Handlers:
     """The parent's SIGTERM handlers from before and during Service.run."""
 
     original: Any = signal.SIG_DFL  # the handler that was installed before Service.run
-    of_loop: Any = None  # installed by the event loop of run, and None before the first run
+    from_event_loop: Any = None  # installed by the event loop of run, and None before the first run
 
 
 class _Fork(threading.local):
     """The per-thread state of a fork in progress."""
 
-    shield: "_Shield | None" = None  # the child's SIGTERM handler; None unless multiprocessing forks
+    shield: "_SigtermFilter | None" = None  # the child's SIGTERM handler; None unless multiprocessing forks
     mask: set[int] | None = None  # the thread's signal mask, if it has to be restored
 
 
@@ -54,7 +54,7 @@ _handlers = _Handlers()
 _fork = _Fork()
 
 
-class _Shield:
+class _SigtermFilter:
     """A child's SIGTERM handler, which ignores the signal until the parent calls terminate. The parent creates it."""
 
     def __init__(self) -> None:
@@ -83,10 +83,10 @@ class _Shield:
 
 
 class _ShieldedPopen(popen_fork.Popen):
-    """The parent's handle for a child whose SIGTERM handler is a _Shield."""
+    """The parent's handle for a child whose SIGTERM handler is a _SigtermFilter."""
 
     def __init__(self, process: BaseProcess) -> None:
-        self._shield = _Shield()
+        self._shield = _SigtermFilter()
         self._killed = False  # terminate has sent SIGKILL in place of SIGTERM
         _fork.shield = self._shield
         try:
@@ -106,7 +106,7 @@ class _ShieldedPopen(popen_fork.Popen):
         return -signal.SIGTERM if self._killed and code == -signal.SIGKILL else code
 
     def _must_end(self) -> bool:
-        """Reports whether the child is running, and SIGTERM would end it without the _Shield handler."""
+        """Reports whether the child is running, and SIGTERM would end it without the _SigtermFilter handler."""
         return self.returncode is None and not self._shield.flags[_REPLACED] and _handlers.original == signal.SIG_DFL
 
     def _is_stuck(self) -> bool:
@@ -115,7 +115,7 @@ class _ShieldedPopen(popen_fork.Popen):
             ended = connection.wait([self.sentinel], _KILL_DELAY)  # unlike wait, this leaves the child for join to reap
             if ended or not self._must_end():
                 return False
-            sets = _sets_with_sigterm(self.pid)
+            sets = _masks_with_sigterm(self.pid)
             if "SigBlk" in sets:
                 return False
             if "ShdPnd" not in sets:  # a child in sigwait shows its mask only once it has received the signal
@@ -123,7 +123,7 @@ class _ShieldedPopen(popen_fork.Popen):
         return True
 
 
-def _sets_with_sigterm(pid: int) -> set[str]:
+def _masks_with_sigterm(pid: int) -> set[str]:
     """Returns which of SigBlk (blocked by the main thread) and ShdPnd (pending) contain SIGTERM. It needs Linux."""
     try:
         with open(f"/proc/{pid}/status", "rb") as status:
@@ -140,12 +140,12 @@ def shield_children(original: Any) -> None:
 
     original is the handler that preceded the current one.
     """
-    if _handlers.of_loop is None:
+    if _handlers.from_event_loop is None:
         _check_popen()
         _check_handler_tracking()
         _hook_into_forks()
     _handlers.original = signal.SIG_DFL if original is None or _is_ours(original) else original
-    _handlers.of_loop = signal.getsignal(signal.SIGTERM)
+    _handlers.from_event_loop = signal.getsignal(signal.SIGTERM)
 
 
 def _check_popen() -> None:
@@ -158,7 +158,7 @@ def _check_popen() -> None:
 
 
 def _check_handler_tracking() -> None:
-    """Raises an error unless _Shield can detect that a child installs its own SIGTERM handler.
+    """Raises an error unless _SigtermFilter can detect that a child installs its own SIGTERM handler.
 
     Otherwise terminate would kill such a child.
     """
@@ -190,7 +190,7 @@ def _child_would_ignore_sigterm() -> bool:
 
 
 def _is_ours(handler: object) -> bool:
-    return handler is _handlers.of_loop or isinstance(handler, _Shield)
+    return handler is _handlers.from_event_loop or isinstance(handler, _SigtermFilter)
 
 
 def _block_signals() -> None:
@@ -206,7 +206,7 @@ def _unblock_signals() -> None:
 
 
 def _detach_child() -> None:
-    if _handlers.of_loop in map(signal.getsignal, (signal.SIGINT, signal.SIGTERM)):
+    if _handlers.from_event_loop in map(signal.getsignal, (signal.SIGINT, signal.SIGTERM)):
         signal.set_wakeup_fd(-1)  # before Python 3.12, the child's signals would go to the parent's event loop
     if _fork.shield:
         _fork.shield.install()

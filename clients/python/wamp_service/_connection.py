@@ -56,18 +56,18 @@ class Connection:
         self._connect_timeout = self._first_timeout
         self._backoff = _FIRST_BACKOFF
         # The address of the last session that was stable or has left a stopping router. A reconnect tries it last.
-        self._lost: str | None = None
-        self._round: list[str] = []  # the addresses yet to try in this round of connection attempts
+        self._last_address: str | None = None
+        self._untried: list[str] = []  # the addresses yet to try in this round of connection attempts
         self._session: Session | None = None  # the current session, or the last one
         # The session at another router that will replace the current one, whose router is stopping.
         self._successor: Session | None = None
-        self._watched: dict[Session, asyncio.Task[None]] = {}  # maps each open session to its _watch task
+        self._watch_tasks: dict[Session, asyncio.Task[None]] = {}  # maps each open session to its _watch task
         # Maps the sequence number of each waiting request to the future that wakes it.
         self._waiting: dict[int, asyncio.Future[None]] = {}
         self.sequence_numbers = itertools.count(1)  # orders requests; a retry keeps its number
         self._finishing = False
         self._leaving = False
-        self._logged: dict[str, str] = {}  # maps each address to its last logged failure since the last session
+        self._logged_failures: dict[str, str] = {}  # the last failure of each address since the last session
         # Maps each address whose last attempt ended in a refused log-in to the error URI.
         self._refusals: dict[str, str] = {}
         self._failure = "no router has answered yet"
@@ -125,14 +125,14 @@ class Connection:
         self._finishing = True
         self._wake()
 
-    def disown(self) -> None:
+    def close_after_fork(self) -> None:
         """Closes a forked process's copies of the sockets."""
-        for session in self._watched:
-            session.protocol.disown()
+        for session in self._watch_tasks:
+            session.protocol.close_after_fork()
 
     async def run(self) -> None:
         """Runs until it is canceled, or until leave has ended the session."""
-        self._round = attempt_order(self._settings.addresses, self._settings.spread, None)
+        self._untried = attempt_order(self._settings.addresses, self._settings.spread, None)
         try:
             while True:
                 session = self._open_successor() or await self._connect(None)
@@ -148,15 +148,15 @@ class Connection:
                 else:
                     await asyncio.sleep(random.uniform(0, self._backoff))
         finally:
-            for session in self._watched:
+            for session in self._watch_tasks:
                 session.end("the service has stopped")
                 session.protocol.drop()
-            await cancel(*self._watched.values())
+            await cancel(*self._watch_tasks.values())
 
     async def leave(self) -> None:
         """Ends the sessions with GOODBYE, whose answer shows that the router has read all results."""
         self._leaving = True
-        sessions = [session for session in self._watched if not session.ended.is_set()]
+        sessions = [session for session in self._watch_tasks if not session.ended.is_set()]
         for session in sessions:
             with contextlib.suppress(Disconnected):
                 session.leave()
@@ -190,14 +190,14 @@ class Connection:
     def _begin_round(self, lost: str) -> None:
         self._connect_timeout = self._first_timeout
         self._backoff = _FIRST_BACKOFF
-        self._lost = lost
-        self._round = attempt_order(self._settings.addresses, self._settings.spread, lost)
+        self._last_address = lost
+        self._untried = attempt_order(self._settings.addresses, self._settings.spread, lost)
 
     def _report(self, address: str, failure: str) -> None:
         self._failure = failure
-        if not self._leaving and self._logged.get(address) != failure:
+        if not self._leaving and self._logged_failures.get(address) != failure:
             log.warning("not connected: %s", failure)
-            self._logged[address] = failure
+            self._logged_failures[address] = failure
         self._on_down(self._refusal())
 
     async def _connect(self, old: Session | None) -> Session:
@@ -206,15 +206,15 @@ class Connection:
         old is the session to replace in a move. It still works, so failures are then not reported.
         """
         while True:
-            if not self._round:
+            if not self._untried:
                 self._backoff = min(2 * self._backoff, _MAX_BACKOFF)
-                self._round = attempt_order(self._settings.addresses, self._settings.spread, self._lost)
-            address = self._round.pop(0)
+                self._untried = attempt_order(self._settings.addresses, self._settings.spread, self._last_address)
+            address = self._untried.pop(0)
             refusal = None
             try:
                 session = await self._join(address, old)
                 if not session.ended.is_set():
-                    self._watched[session] = asyncio.create_task(self._watch(session))
+                    self._watch_tasks[session] = asyncio.create_task(self._watch(session))
                     return session
                 session.protocol.drop()
                 failure = f"{address}: {session.cause}"
@@ -272,7 +272,7 @@ class Connection:
         if self._leaving:
             return
         log.info("connected to %s", session.address)
-        self._logged.clear()
+        self._logged_failures.clear()
         self._refusals.clear()
         if self._session and self._session.moving:
             session.hold.begin()
@@ -290,7 +290,7 @@ class Connection:
             await cancel(*tasks)
 
     async def _move(self, old: Session) -> None:
-        await old.router_stops.wait()
+        await old.router_stopping.wait()
         # A session that the program uses through Autobahn does not move to another router. Autobahn would report it as
         # open, long after its handlers and testaments had ended.
         if old.shared:
@@ -319,7 +319,7 @@ class Connection:
         finally:
             silence.cancel()
             session.protocol.drop()
-            del self._watched[session]
+            del self._watch_tasks[session]
 
 
 def _resolve(future: "asyncio.Future[None]") -> None:

@@ -21,10 +21,10 @@ _MAX_SHARE = 0.25
 
 # Set inside an on_session callback, whose calls must not wait for the session's setup. The value is the queue that they
 # bypass. Tasks that the callback starts inherit the value, and may outlast that queue's session.
-_exempt_from: ContextVar["Hold | None"] = ContextVar("exempt_from", default=None)
+_exempt_from: ContextVar["SetupGate | None"] = ContextVar("exempt_from", default=None)
 
 
-class Hold:
+class SetupGate:
     """The queue of calls that wait for the setup of a new session. No call waits until begin is called."""
 
     def __init__(self) -> None:

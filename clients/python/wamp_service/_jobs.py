@@ -23,14 +23,14 @@ from ._tasks import cancel, log, on_loop, running_loop, wait_any
 from ._threads import Threads, Worker
 
 # The share of the lease's duration that a job may use. The rest is left for it to stop.
-_USABLE_SHARE = 0.9
+_USABLE_LEASE_FRACTION = 0.9
 _RESTART_PAUSE = 1.0  # seconds before restarting a job that has returned by itself
 _FIRST_BACKOFF = 0.5
 _MAX_BACKOFF = 30.0
 # The maximum seconds before restarting a job that has failed after running longer than _MAX_BACKOFF. The pause lets
 # routers give the job to another instance of a load-balanced service.
 _LONG_RUN_BACKOFF = 2.0
-_STABLE_RUN = 300.0  # a job that has run for more seconds than this gets its restart backoff reset
+_BACKOFF_RESET_AFTER = 300.0  # a job that has run for more seconds than this gets its restart backoff reset
 _REFUSED_PAUSE = 0.5  # seconds to wait after a failed lease request
 _RECALLED_PAUSE = 0.05  # seconds to wait after a lease that had to be released as soon as it was granted
 
@@ -136,7 +136,7 @@ class Jobs:
         self._refusal = ""  # the error URI of the last logged refusal of the lease
         self._progress = Progress()
         # The procedure that must be registered before the jobs can request their lease.
-        self._awaited: Procedure | None = None
+        self._blocking_procedure: Procedure | None = None
 
     def set_session(self, session: Session | None) -> None:
         """Sets the session for lease requests, once the router has answered its registrations. None clears it."""
@@ -151,7 +151,7 @@ class Jobs:
             session = self._session
             pause = min(job.due for job in self._jobs) - time.monotonic()
             procedure = self._lease_procedure(session) if session and not session.retired.is_set() else None
-            self._note_awaited(session)
+            self._log_blocking_procedure(session)
             if not session or not procedure:
                 self._session_changed.clear()
                 await wait_any(self._session_changed, self._stopping)
@@ -174,15 +174,15 @@ class Jobs:
         candidates = self._candidates(session)
         return candidates[0] if candidates and candidates[0].is_open(session) else None
 
-    def _note_awaited(self, session: Session | None) -> None:
+    def _log_blocking_procedure(self, session: Session | None) -> None:
         """Logs the procedure whose registration the jobs wait for, once for each wait."""
-        if not session or session.retired.is_set() or session.router_stops.is_set():
+        if not session or session.retired.is_set() or session.router_stopping.is_set():
             return
         candidates = self._candidates(session)
         awaited = candidates[0] if candidates and not candidates[0].is_open(session) else None
-        if awaited and awaited is not self._awaited:
+        if awaited and awaited is not self._blocking_procedure:
             log.warning("no job runs until %s is registered", awaited.uri)
-        self._awaited = awaited
+        self._blocking_procedure = awaited
 
     async def _acquire_and_run(self, session: Session, procedure: Procedure) -> None:
         """Asks for the lease once, and runs the jobs if it is granted."""
@@ -196,7 +196,7 @@ class Jobs:
             return
         grant = asking.result()
         if not grant:
-            if not self._has_next(session, procedure):
+            if not self._has_next_candidate(session, procedure):
                 await wait_any(self._stopping, session.retired, timeout=_REFUSED_PAUSE)
         elif grant.held:
             usable = not grant.recalled and time.monotonic() < grant.until
@@ -206,7 +206,7 @@ class Jobs:
             if not usable:
                 await wait_any(self._stopping, timeout=_RECALLED_PAUSE)
 
-    def _has_next(self, session: Session, procedure: Procedure) -> bool:
+    def _has_next_candidate(self, session: Session, procedure: Procedure) -> bool:
         """Reports whether the router has no lease for procedure, and another procedure remains to be tried."""
         if procedure not in self._leaseless:
             return False
@@ -259,7 +259,7 @@ class Jobs:
             if isinstance(error, asyncio.CancelledError) and lease.lost:
                 raise
             ran = time.monotonic() - began
-            if ran > _STABLE_RUN:
+            if ran > _BACKOFF_RESET_AFTER:
                 job.backoff = _FIRST_BACKOFF
             elif ran > _MAX_BACKOFF:
                 job.backoff = min(job.backoff, _LONG_RUN_BACKOFF)
@@ -304,7 +304,7 @@ class Jobs:
             if error.error == INVALID_ARGUMENT:
                 self._leaseless[procedure] = error
                 self._chosen = None
-            elif not session.router_stops.is_set():  # a stopping router removes the registrations, so it may refuse
+            elif not session.router_stopping.is_set():  # a stopping router removes the registrations, so it may refuse
                 self._log_refusal(error)
             return None
         self._refusal = ""
@@ -312,7 +312,7 @@ class Jobs:
         self._leaseless.clear()
         answer = result[3][0]
         return _Grant(
-            answer["held"], answer["term"], answer["release"], sent + _USABLE_SHARE * answer["duration"] / 1000
+            answer["held"], answer["term"], answer["release"], sent + _USABLE_LEASE_FRACTION * answer["duration"] / 1000
         )
 
     def _log_refusal(self, error: CallError) -> None:

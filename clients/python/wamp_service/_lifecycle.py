@@ -23,8 +23,8 @@ Result = TypeVar("Result")
 _lifecycles: "weakref.WeakSet[Lifecycle]" = weakref.WeakSet()
 # The Run objects that this process has inherited through a fork. They are kept, because their finalizers would use the
 # parent's event loop.
-_inherited: list[Run] = []
-_forking = threading.Lock()
+_inherited_runs: list[Run] = []
+_fork_lock = threading.Lock()
 
 
 class Owner(Protocol):
@@ -130,7 +130,7 @@ class Lifecycle:
         """Resets the Service to not started if the process has forked. uWSGI forks without running Python's hooks."""
         if self._process == os.getpid():
             return
-        with _forking:
+        with _fork_lock:
             if self._process != os.getpid():
                 self._reset_after_fork()
                 self._process = os.getpid()
@@ -138,8 +138,8 @@ class Lifecycle:
     def _reset_after_fork(self) -> None:
         parent = self.run
         if parent.task:
-            _inherited.append(parent)
-            parent.disown()
+            _inherited_runs.append(parent)
+            parent.close_after_fork()
             if not self.in_thread:  # a helper process of a running instance must not register its handlers again
                 self.declared = self.declared.without_handlers()
         self.settings = dataclasses.replace(self.settings, instance=_settings.instance(self._given_instance))
@@ -159,8 +159,8 @@ def _stop_threads() -> None:
 
 
 def _after_fork() -> None:
-    global _forking
-    _forking = threading.Lock()  # a thread of the parent may have held it
+    global _fork_lock
+    _fork_lock = threading.Lock()  # a thread of the parent may have held it
     for lifecycle in list(_lifecycles):
         lifecycle.notice_fork()
 

@@ -61,7 +61,7 @@ class LocalSession:
             self._request.on_answer(msg, data)
         return True
 
-    def set_behind(self, _: Request, behind: bool) -> None:
+    def set_reader_lagging(self, _: Request, behind: bool) -> None:
         if behind:
             self._writable.clear()
         else:

@@ -14,7 +14,7 @@ from typing import Any, Protocol
 from ._interrupts import run_resuming
 from ._program import Program
 from ._tasks import cancel, log, wait_any
-from ._threads import lasting_threads
+from ._threads import threads_blocking_exit
 
 Main = Callable[[], Awaitable[Any]]
 Lifespan = Callable[[], AbstractAsyncContextManager[Any]]
@@ -46,7 +46,7 @@ class _Signals:
         # The signal handlers in effect unless the program installs its own. None of them raises KeyboardInterrupt.
         self._own_handlers: list[Any] = []
         self._interrupt: KeyboardInterrupt | None = None  # the first KeyboardInterrupt that has ended a task
-        self._overdue = False  # true if no signal has arrived in time to explain the KeyboardInterrupt
+        self._signal_timed_out = False  # true if no signal has arrived in time to explain the KeyboardInterrupt
         self._loop: asyncio.AbstractEventLoop | None = None
 
     def install(self) -> None:
@@ -80,7 +80,7 @@ class _Signals:
         """
         if any(signal.getsignal(number) not in self._own_handlers for number in (signal.SIGINT, signal.SIGTERM)):
             return False
-        if self._overdue:
+        if self._signal_timed_out:
             return False
         if not self._interrupt and self._loop:
             self._interrupt = interrupt
@@ -90,7 +90,7 @@ class _Signals:
     def raise_own_interrupt(self) -> None:
         """Re-raises the recorded KeyboardInterrupt if no signal has arrived: the program raised it in order to exit."""
         if self._interrupt and not self.received:
-            self._overdue = True
+            self._signal_timed_out = True
             raise self._interrupt
 
 
@@ -111,8 +111,8 @@ def run_until_signal(
     else:
         signals.raise_own_interrupt()
     finally:
-        if threading.current_thread() is threading.main_thread() and lasting_threads():
-            threading.Thread(target=_log_lasting_threads, name="wamp-exit", daemon=True).start()
+        if threading.current_thread() is threading.main_thread() and threads_blocking_exit():
+            threading.Thread(target=_log_threads_blocking_exit, name="wamp-exit", daemon=True).start()
 
 
 def refuse_import_by_child() -> None:
@@ -130,10 +130,10 @@ def refuse_import_by_child() -> None:
         )
 
 
-def _log_lasting_threads() -> None:
+def _log_threads_blocking_exit() -> None:
     threading.main_thread().join()  # the program may go on after run, and executors end their threads only then
     time.sleep(_EXIT_WARNING_DELAY)
-    names = ", ".join(map(_name_of, lasting_threads()))
+    names = ", ".join(map(_name_of, threads_blocking_exit()))
     if names:
         log.warning("these threads keep the stopped process alive: %s; end them, or set daemon=True", names)
 

@@ -120,14 +120,14 @@ class Chain:
         of_thread = self._worker.context
         with contextlib.ExitStack() as stack:
             if of_thread is not None and from_thread:
-                stack.enter_context(_adopt(of_thread))
+                stack.enter_context(_copy_variables(of_thread))
             elif of_thread is not None:
-                adopted = of_thread.run(_adopt, contextvars.copy_context())
+                adopted = of_thread.run(_copy_variables, contextvars.copy_context())
                 stack.callback(of_thread.run, adopted.close)
             yield
 
 
-def _adopt(source: contextvars.Context) -> contextlib.ExitStack:
+def _copy_variables(source: contextvars.Context) -> contextlib.ExitStack:
     """Copies the variables of source into the current context. Closing the returned stack restores them."""
     undo = contextlib.ExitStack()
     for variable, value in source.items():

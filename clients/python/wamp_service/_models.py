@@ -18,7 +18,7 @@ from ._tasks import log
 
 BINARY = (bytes, bytearray, memoryview)
 _COLLECTIONS = (list, tuple, set, frozenset)
-_DATA = ("default", "metadata", "expected", "members")  # the parts of a core schema that hold no schemas
+_NON_SCHEMA_KEYS = ("default", "metadata", "expected", "members")  # the parts of a core schema that hold no schemas
 _SCALARS = frozenset([str, int, float, bool, type(None)])
 # The classes that _warn_of_bytes_as_text has checked.
 _checked: "weakref.WeakSet[type]" = weakref.WeakSet()
@@ -44,7 +44,7 @@ def exposes_input(schema: Any) -> bool:
         return any(map(exposes_input, schema.values()))
     if kind in ("function-before", "function-wrap", "function-plain") or schema.get("custom_init"):
         return True
-    return any(exposes_input(part) for key, part in schema.items() if key not in (*_DATA, "serialization"))
+    return any(exposes_input(part) for key, part in schema.items() if key not in (*_NON_SCHEMA_KEYS, "serialization"))
 
 
 def as_objects(model: Any) -> Any:
@@ -103,7 +103,7 @@ def _schemas_in(schema: Any, definitions: dict[str, Any]) -> Iterator[dict[str, 
     parts = schema if isinstance(schema, list | tuple) else []
     if isinstance(schema, dict) and isinstance(schema.get("type"), str):
         yield schema
-        parts = [part for key, part in schema.items() if key not in (*_DATA, "serialization")]
+        parts = [part for key, part in schema.items() if key not in (*_NON_SCHEMA_KEYS, "serialization")]
         parts.append(definitions.pop(schema.get("schema_ref", ""), None))
     elif isinstance(schema, dict):  # a map of field or choice names to schemas
         parts = list(schema.values())
@@ -212,7 +212,7 @@ def _with_base64(schema: Any, replaced: set[type] | None) -> Any:
     kind = schema.get("type")
     if not isinstance(kind, str):  # not a schema, but a map of field or choice names to schemas
         return {name: _with_base64(part, replaced) for name, part in schema.items()}
-    copy = {key: part if key in _DATA else _with_base64(part, replaced) for key, part in schema.items()}
+    copy = {key: part if key in _NON_SCHEMA_KEYS else _with_base64(part, replaced) for key, part in schema.items()}
     if kind in ("model", "dataclass", "typed-dict"):
         copy["config"] = {**copy.get("config", {}), "ser_json_bytes": "base64"}
     if kind in ("model", "dataclass") and replaced is not None:

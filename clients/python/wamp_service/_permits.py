@@ -26,18 +26,20 @@ _WARNING_INTERVAL = 60.0
 
 # One entry for each handler thread that is blocked until the current code finishes, innermost last. The current code
 # may borrow such a thread's permit to run.
-_waiting: contextvars.ContextVar[tuple["Claim", ...]] = contextvars.ContextVar("wamp_service_waiting", default=())
+_waiting: contextvars.ContextVar[tuple["PermitRequest", ...]] = contextvars.ContextVar(
+    "wamp_service_waiting", default=()
+)
 # Maps the transaction hash of each open call to the handler threads that are blocked on it, so that a callee in this
 # process can borrow a permit. The value is a list, because nested calls can share a hash.
-_awaited: dict[str, list[tuple["Claim", ...]]] = {}
+_blocked_by_call: dict[str, list[tuple["PermitRequest", ...]]] = {}
 
 
 class _Queue:
-    """A count of free permits, and a FIFO queue of the claims that wait for a permit."""
+    """A count of free permits, and a FIFO queue of the requests that wait for a permit."""
 
     def __init__(self, limit: int) -> None:
         self.free = limit
-        self.claims: collections.OrderedDict[Claim, None] = collections.OrderedDict()
+        self.claims: collections.OrderedDict[PermitRequest, None] = collections.OrderedDict()
         self._limit = limit
 
     def release(self) -> None:
@@ -47,14 +49,14 @@ class _Queue:
             self.free += 1
 
 
-class Claim:
+class PermitRequest:
     """One function's request for a permit to run in the thread pool: first queued, then admitted, then ended."""
 
     def __init__(self, permits: "Permits", owner: object) -> None:
         self.permits = permits
         self.owner = owner
         # While the function is blocked on a call, a callee in this process borrows its permit from this queue.
-        self.loan = _Queue(1)
+        self.lending_queue = _Queue(1)
         self.source: _Queue | None = None  # the queue that granted the permit; None while no permit is held
         self.admitted = asyncio.Event()
         self.queued_at = 0.0
@@ -82,7 +84,7 @@ class Claim:
             self.permits.changed = time.monotonic()
             source.release()
 
-    def enter_thread(self, outer: tuple["Claim", ...]) -> None:
+    def enter_thread(self, outer: tuple["PermitRequest", ...]) -> None:
         """Records which threads a call from the current context blocks: this function's, and those in `outer`."""
         _waiting.set((*outer, self))
 
@@ -92,17 +94,17 @@ class Claim:
         self._queues = []
 
 
-class StreamLender(Claim):
+class StreamLender(PermitRequest):
     """Lends a reader's thread permit to the callee of its stream, but only while the reader waits for an item.
 
-    The reader's own claim cannot lend it: the reader runs between two items, and a generator makes a new claim for each
+    The reader's own request cannot lend it: the reader runs between two items, and a generator makes a new one for each
     step.
     """
 
-    def __init__(self, reader: Claim) -> None:
+    def __init__(self, reader: PermitRequest) -> None:
         super().__init__(reader.permits, reader.owner)
         self.source = reader.source  # only a holder of a permit can lend it
-        self.loan.free = 0
+        self.lending_queue.free = 0
 
     @classmethod
     def for_reader(cls) -> "StreamLender | None":
@@ -115,7 +117,7 @@ class StreamLender(Claim):
         """Lends the permit during the wait for one item. Unless the stream fails, the exit waits to get it back."""
         claims = _waiting.get()
         _waiting.set((*claims, self))
-        self.loan.release()
+        self.lending_queue.release()
         with _record(f"stream {id(self)}", claims):
             yield
             await self._take_back()
@@ -125,11 +127,11 @@ class StreamLender(Claim):
         self.admitted.set()
 
     async def _take_back(self) -> None:
-        if self.loan.free:
-            self.loan.free = 0
+        if self.lending_queue.free:
+            self.lending_queue.free = 0
             return
         self.admitted.clear()
-        self.enqueue([self.loan])
+        self.enqueue([self.lending_queue])
         await self.admitted.wait()
 
 
@@ -137,7 +139,7 @@ class Permits:
     """The permits that limit the running functions of one thread pool. Its methods run on the event loop."""
 
     def __init__(self, limit: int) -> None:
-        self.running: set[Claim] = set()
+        self.running: set[PermitRequest] = set()
         self.changed = 0.0  # the monotonic time at which a permit was last granted or released
         self._shared = _Queue(limit)
         # Maps each handler to its queue for an extra permit beyond the limit, which is granted to break a deadlock.
@@ -147,14 +149,14 @@ class Permits:
         self._limit = limit
         self._watching = False  # true while the periodic check that logs long waits is scheduled
 
-    def request(self, owner: object, outer: tuple[Claim, ...]) -> Claim:
-        """Returns an admitted or queued claim to a permit, which the caller must end.
+    def request(self, owner: object, outer: tuple[PermitRequest, ...]) -> PermitRequest:
+        """Returns an admitted or queued request for a permit, which the caller must end.
 
-        outer lists the claims of the threads that are blocked on this function, and may lend their permit.
+        outer lists the requests of the threads that are blocked on this function, and may lend their permit.
         """
-        claim = Claim(self, owner)
+        claim = PermitRequest(self, owner)
         lenders = [lender for lender in outer if lender.permits is self and lender.source]
-        queues = [self._shared, lenders[-1].loan] if lenders else [self._shared]
+        queues = [self._shared, lenders[-1].lending_queue] if lenders else [self._shared]
         for queue in queues:
             if queue.free:
                 queue.free -= 1
@@ -187,19 +189,19 @@ class Permits:
             return
         remaining = self.changed + _STALL - time.monotonic()
         if remaining <= 0:
-            blocked = {claim for calls in list(_awaited.values()) for claims in calls for claim in claims}
+            blocked = {claim for calls in list(_blocked_by_call.values()) for claims in calls for claim in claims}
             if self.running <= blocked:
                 for owner in self._spare.keys() - {claim.owner for claim in self.running}:
                     self._spare[owner].release()
         self._timer = asyncio.get_running_loop().call_later(max(remaining, _STALL / 8), self._resolve_stall)
 
 
-def inherit(transaction_hash: str | None) -> tuple[Claim, ...]:
-    """Returns the permit claims of the threads that are blocked on the call with this hash.
+def inherit(transaction_hash: str | None) -> tuple[PermitRequest, ...]:
+    """Returns the permit requests of the threads that are blocked on the call with this hash.
 
     It records that calls from the current context block those threads too.
     """
-    calls = _awaited.get(transaction_hash or "")
+    calls = _blocked_by_call.get(transaction_hash or "")
     if not calls:
         return ()
     claims = calls[-1]
@@ -214,12 +216,12 @@ def waiting_for(transaction_hash: str) -> AbstractContextManager[None]:
 
 
 @contextlib.contextmanager
-def _record(transaction_hash: str, claims: tuple[Claim, ...]) -> Iterator[None]:
-    calls = _awaited.setdefault(transaction_hash, [])
+def _record(transaction_hash: str, claims: tuple[PermitRequest, ...]) -> Iterator[None]:
+    calls = _blocked_by_call.setdefault(transaction_hash, [])
     calls.append(claims)
     try:
         yield
     finally:
         calls.remove(claims)
         if not calls:
-            _awaited.pop(transaction_hash, None)
+            _blocked_by_call.pop(transaction_hash, None)

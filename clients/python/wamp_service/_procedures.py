@@ -110,7 +110,7 @@ class Procedure:
         self._runtime = runtime
         self._session: Session | None = None  # the session in which _registration is valid
         self._registration = 0
-        self._opening: Request | None = None  # the latest REGISTER
+        self._register_request: Request | None = None  # the latest REGISTER
         self._refused_without_lease: Session | None = None
         self._refusals = {
             INVALID_ARGUMENT: RefusalLog(logging.WARNING),
@@ -137,7 +137,7 @@ class Procedure:
     async def open(self, session: Session) -> None:
         fields = _json.fields(self._options, self.uri)
         request = session.request(_json.REGISTER, fields, lambda registered, _: self.attach(session, registered[2]))
-        self._opening = request
+        self._register_request = request
         try:
             await request.answer
         except CallError:
@@ -146,8 +146,8 @@ class Procedure:
             raise
 
     async def close(self, session: Session) -> None:
-        if self._opening:
-            await asyncio.wait([self._opening.answer])
+        if self._register_request:
+            await asyncio.wait([self._register_request.answer])
         if self.is_open(session):
             with contextlib.suppress(CallError):
                 await session.request(_json.UNREGISTER, _json.fields(self._registration)).answer

@@ -39,7 +39,7 @@ class Reader(Inbox):
         self._changed = asyncio.Event()
         self._error: CallError | None = None
         self._received_any = False  # true once the router has sent an event, a history position or a gap notice
-        self._settled = False  # true while no SUBSCRIBE or UNSUBSCRIBE is due
+        self._up_to_date = False  # true while no SUBSCRIBE or UNSUBSCRIBE is due
         self._waiting = False  # the job waits for an event
         self._match = match
         self._handled = position  # the history position up to which the job has handled all events
@@ -50,7 +50,7 @@ class Reader(Inbox):
     @property
     def idle(self) -> bool:
         """Whether the job has processed all that has arrived."""
-        return self._settled and not self._changed.is_set() and self._waiting and not self.queue
+        return self._up_to_date and not self._changed.is_set() and self._waiting and not self.queue
 
     def on_arrival(self) -> None:
         self._received_any = True
@@ -114,7 +114,7 @@ class Reader(Inbox):
 
     async def _serve(self, session: Session) -> None:
         while True:
-            self._settled = False
+            self._up_to_date = False
             self._changed.clear()
             session.revoked.clear()
             try:
@@ -127,7 +127,7 @@ class Reader(Inbox):
                     return
                 await asyncio.sleep(_UNAVAILABLE_PAUSE)
             else:
-                self._settled = True
+                self._up_to_date = True
                 await wait_any(self._changed, session.revoked)
 
     def _on_down(self, refusal: str | None) -> None:

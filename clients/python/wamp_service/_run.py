@@ -30,7 +30,7 @@ from ._topics import Topic
 
 _FIRST_BACKOFF = 0.1
 _MAX_BACKOFF = 2.0
-_MAX_STEP_BACKOFF = 30.0
+_MAX_CALLBACK_BACKOFF = 30.0
 # A stopped service refuses a call after this pause, so that a loop of calls cannot block the event loop.
 _STOPPED_PAUSE = 0.1
 # The interval in seconds at which a slow stop checks and logs the jobs or handlers that delay it.
@@ -50,7 +50,7 @@ class Declarations:
     procedures: dict[tuple[str, str], ProcedureDeclaration] = field(default_factory=dict)  # by URI and match
     subscriptions: dict[tuple[str, str], list[SubscriptionDeclaration]] = field(default_factory=dict)
     jobs: list[Callable[[Lease], Any]] = field(default_factory=list)
-    steps: list[Callable[[], Any]] = field(default_factory=list)  # the functions of on_session
+    session_callbacks: list[Callable[[], Any]] = field(default_factory=list)  # the functions of on_session
     listeners: list[Listener] = field(default_factory=list)
 
     @property
@@ -89,7 +89,7 @@ class Run:
         self.stopping = asyncio.Event()
         self.readers: dict[asyncio.Task[None], Reader] = {}
         # The tasks that run the on_session functions, one for each session. A stop does not wait for them.
-        self.steps: set[asyncio.Task[None]] = set()
+        self.callback_tasks: set[asyncio.Task[None]] = set()
         self._settings = settings
         self._declarations = declared
         self._connect = connect
@@ -129,16 +129,16 @@ class Run:
         self.stopping.set()
         asking = {asyncio.current_task()}
         self.status.running -= asking  # a listener that calls stop waits for the run, so the run must not wait for it
-        self.steps -= asking  # an on_session step that calls stop must not be canceled with its session
+        self.callback_tasks -= asking  # a callback that calls stop must not be canceled with its session
         if self.task and self.active:
             await asyncio.shield(self.task)
 
-    def disown(self) -> None:
+    def close_after_fork(self) -> None:
         """Closes a forked process's copies of the sockets."""
-        self.connection.disown()
+        self.connection.close_after_fork()
         for reader in self.readers.values():
             if reader.connection:
-                reader.connection.disown()
+                reader.connection.close_after_fork()
 
     def call_on_loop(self, function: Callable[[], None]) -> None:
         """Calls a function on the run's loop, from any thread. It does nothing without a loop."""
@@ -234,12 +234,12 @@ class Run:
         logged = ""
         while True:
             await wait_any(asyncio.Event(), timeout=_STOP_CHECK)  # a program's tests may have replaced asyncio.sleep
-            awaited = self._awaited()
+            awaited = self._describe_stop_blockers()
             if awaited and awaited != logged:
                 log.warning("still stopping: waiting for %s", awaited)
             logged = awaited
 
-    def _awaited(self) -> str:
+    def _describe_stop_blockers(self) -> str:
         """Describes what a stop waits for, or returns "" if no code of the program is running."""
         if self._jobs and not self._jobs_returned:
             return "the jobs"
@@ -249,7 +249,7 @@ class Run:
     async def _hand_over(self) -> None:
         """Asks the router for a handover, and waits until a standby is active. Without one, it returns at once."""
         session = self.connection.session
-        if session and session.callees and session.dealer_has("service_leave"):
+        if session and session.callees and session.has_dealer_feature("service_leave"):
             with contextlib.suppress(CallError):  # on failure, UNREGISTER also activates a standby, but later
                 await session.ask("wamp.service.leave")
 
@@ -281,7 +281,7 @@ class Run:
         refusals: dict[Procedure | Topic, str] = {}  # the URI of each handler's last refusal
         stepping = None
         announced = False
-        prepares = self._declarations.steps or self._procedures or self.subscriptions.topic_count
+        prepares = self._declarations.session_callbacks or self._procedures or self.subscriptions.topic_count
         if self.stopping.is_set() or not prepares:
             session.hold.end()
         try:
@@ -296,9 +296,9 @@ class Run:
                 self._enable_jobs(session, refusals)
                 if not stepping:
                     self.status.set("ready")
-                    stepping = asyncio.create_task(self._run_steps(session))
-                    self.steps.add(stepping)
-                    stepping.add_done_callback(self.steps.discard)
+                    stepping = asyncio.create_task(self._run_session_callbacks(session))
+                    self.callback_tasks.add(stepping)
+                    stepping.add_done_callback(self.callback_tasks.discard)
                 if not self._missing(session):
                     if missing and not announced:
                         topics = self.subscriptions.topic_count
@@ -317,20 +317,20 @@ class Run:
             await session.retired.wait()
         finally:
             self._set_unready()
-            if stepping and stepping in self.steps:
+            if stepping and stepping in self.callback_tasks:
                 stepping.cancel()  # not awaited: a step in a thread must not delay the next session
 
-    async def _run_steps(self, session: Session) -> None:
+    async def _run_session_callbacks(self, session: Session) -> None:
         """Runs the on_session callbacks in order, and retries any that fails."""
         session.hold.exempt_context()
-        for step in self._declarations.steps:
+        for step in self._declarations.session_callbacks:
             backoff = _FIRST_BACKOFF
-            while not self.stopping.is_set() and not await self._try_step(step):
+            while not self.stopping.is_set() and not await self._try_session_callback(step):
                 await wait_any(self.stopping, timeout=backoff)
-                backoff = min(2 * backoff, _MAX_STEP_BACKOFF)
+                backoff = min(2 * backoff, _MAX_CALLBACK_BACKOFF)
         session.hold.end()
 
-    async def _try_step(self, step: Callable[[], Any]) -> bool:
+    async def _try_session_callback(self, step: Callable[[], Any]) -> bool:
         try:
             with contextlib.closing(Worker(self.runtime.threads, step)) as worker:
                 await worker.invoke(step, (), {})

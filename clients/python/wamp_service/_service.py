@@ -306,7 +306,7 @@ class Service:
         that it retries wait up to 1 s for the steps.
         """
         self._wamp_service.check_not_started()
-        self._wamp_service.declared.steps.append(step)
+        self._wamp_service.declared.session_callbacks.append(step)
         return step
 
     def on_state(self, listener: StateListener) -> StateListener:

@@ -26,7 +26,7 @@ from ._errors import (
     PayloadError,
     SessionLostError,
 )
-from ._hold import Hold
+from ._hold import SetupGate
 from ._json import Message
 from ._login import TokenFunction, fetch_token
 from ._settings import Settings
@@ -72,7 +72,7 @@ class Session(ApplicationSession):
         super().__init__(ComponentConfig(settings.realm))
         self._session_roles = _roles()
         self._settings = settings
-        self._succeeds = succeeds  # the session at a stopping router that this one is to replace
+        self._predecessor = succeeds  # the session at a stopping router that this one is to replace
         self.address = address
         self.secret = settings.login.secret()
         self._authenticator = settings.login.authenticator(self.secret)
@@ -80,7 +80,7 @@ class Session(ApplicationSession):
         self.token_expiry: float | None = None  # in monotonic time; None unless the router can renew the token
         self.connecting_took = 0.0
         self._requests: dict[int, Request] = {}
-        self._behind: set[int] = set()  # the request ids of the open streams whose backlog is at least half full
+        self._lagging_streams: set[int] = set()  # the request ids of open streams whose backlog is at least half full
         self.shared = False  # the program has used this session through Autobahn
         # The highest request ids of calls and of publications that the router may have executed, according to its
         # GOODBYE.
@@ -91,10 +91,10 @@ class Session(ApplicationSession):
         self.protocol: Protocol  # assigned just before the event connected is set
         self.connected = asyncio.Event()
         self.joined = asyncio.Event()
-        self.router_stops = asyncio.Event()  # set when a stopping router asks the client to move to another router
+        self.router_stopping = asyncio.Event()  # set when a stopping router asks the client to move to another router
         self.moving = False  # true once the client has asked the stopping router to complete the move to another router
         # Delays retried calls until this session is set up, if it replaces a session at a stopping router.
-        self.hold = Hold()
+        self.hold = SetupGate()
         self.retired = asyncio.Event()  # set when the session is replaced or has ended, and takes no more requests
         self.ended = asyncio.Event()
         self.refusal: str | None = None  # the URI with which the router has refused the log-in
@@ -107,17 +107,17 @@ class Session(ApplicationSession):
         self.interrupts: dict[int, Callable[[bool], object]] = {}
         self.revoked = asyncio.Event()  # set when the router has revoked a registration or subscription
 
-    def dealer_has(self, feature: str) -> bool:
+    def has_dealer_feature(self, feature: str) -> bool:
         return self.abilities["roles"].get("dealer", {}).get("features", {}).get(feature) is True
 
-    def has_handed_back(self, request: Request, error: CallError) -> bool:
+    def returned_unexecuted(self, request: Request, error: CallError) -> bool:
         """Reports whether the router returned a call unexecuted, because the session is ending or being replaced."""
         # Routers send this detail from 0.9.0 on.
         marked = (request.error_details or {}).get("x_handed_back") is True
         refused = error.error == UNAVAILABLE and (marked or self.moving)
         return error.not_executed and (refused or isinstance(error, SessionLostError))
 
-    def autobahn_has(self, subscription: int) -> bool:
+    def autobahn_subscribes(self, subscription: int) -> bool:
         """Reports whether the program has made a subscription through Autobahn too."""
         return bool(self._subscriptions.get(subscription))
 
@@ -128,8 +128,8 @@ class Session(ApplicationSession):
         self.protocol.intercept = self._intercept
         self.connected.set()
         extra = {**self._settings.authextra, "instance": self._settings.instance, "repeats_calls": True, "moves": True}
-        if self._succeeds:
-            extra["succeeds"] = self._succeeds
+        if self._predecessor:
+            extra["succeeds"] = self._predecessor
         if self._authenticator:
             extra.update(self._authenticator.authextra)
         login = self._settings.login
@@ -261,7 +261,7 @@ class Session(ApplicationSession):
         if request.id in self._requests:
             request.on_answer = None
             self.send(_json.CANCEL, request.id, b",{}")
-            self.set_behind(request, False)
+            self.set_reader_lagging(request, False)
 
     def _intercept_sent(self, msg: Any) -> bool:
         """Answers Autobahn's UNSUBSCRIBE or UNREGISTER locally if the package still uses the same id.
@@ -278,12 +278,12 @@ class Session(ApplicationSession):
             return True
         return False
 
-    def set_behind(self, request: Request, behind: bool) -> None:
+    def set_reader_lagging(self, request: Request, behind: bool) -> None:
         """Records whether the reader of a stream is far behind."""
         if behind and request.id in self._requests:
-            self._behind.add(request.id)
+            self._lagging_streams.add(request.id)
         else:
-            self._behind.discard(request.id)
+            self._lagging_streams.discard(request.id)
         self._update_reading()
 
     def _update_reading(self) -> None:
@@ -291,8 +291,8 @@ class Session(ApplicationSession):
 
         WAMP has no flow control for one call, and the answers that renew a lease arrive on the same socket.
         """
-        other_work = self.shared or self.callees or self.subscribers or len(self._requests) > len(self._behind)
-        self.protocol.set_reading(not self._behind or bool(other_work))
+        other_work = self.shared or self.callees or self.subscribers or len(self._requests) > len(self._lagging_streams)
+        self.protocol.set_reading(not self._lagging_streams or bool(other_work))
 
     def _intercept(self, data: bytes) -> bool:
         try:
@@ -313,7 +313,7 @@ class Session(ApplicationSession):
             return msg[1] not in self._subscriptions  # the user may have subscribed through Autobahn too
         elif kind == _json.EVENT and msg[1] == _NOTICES:
             if msg[3].get("topic") == "wamp.session.on_stop":
-                self.router_stops.set()
+                self.router_stopping.set()
         elif kind == _json.ERROR and msg[2] in self._requests:
             self._answer(self._requests[msg[2]], msg, data)
         elif kind == _json.INTERRUPT and (msg[1] in self.interrupts or not self.shared):
@@ -360,8 +360,8 @@ class Session(ApplicationSession):
         if msg[0] == _json.RESULT and msg[2].get("progress"):
             return
         del self._requests[request.id]
-        if self._behind:
-            self.set_behind(request, False)
+        if self._lagging_streams:
+            self.set_reader_lagging(request, False)
         if request.answer.done():  # the caller has canceled or timed out
             return
         if failed:

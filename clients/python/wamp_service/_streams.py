@@ -50,7 +50,7 @@ class Stream:
             await self._yield_to_loop()
         if self._items:
             _, result = self._items.pop()
-            self._call.set_behind(self._items.half_full)
+            self._call.set_reader_lagging(self._items.half_full)
             return value_of(result)
         final = None if self._ended else self._calling.result()
         self._ended = True
@@ -77,4 +77,4 @@ class Stream:
         self._items.push(None, data, result)
         self._changed.set()
         if self._items.half_full:
-            self._call.set_behind(True)
+            self._call.set_reader_lagging(True)

@@ -15,7 +15,7 @@ class Subscriptions:
         self._on_change = on_change
         self._topics: dict[tuple[str, str], Topic] = {}  # by URI and match
         # The topics that may need a SUBSCRIBE or UNSUBSCRIBE. All others are up to date in _checked_session.
-        self._unchecked: dict[tuple[str, str], Topic] = {}
+        self._dirty_topics: dict[tuple[str, str], Topic] = {}
         self._checked_session: Session | None = None
         self._handlers: dict[SubscriptionDeclaration, EventHandler] = {}
         self._closed = False
@@ -52,14 +52,14 @@ class Subscriptions:
         """
         if session is not self._checked_session or session.revoked.is_set():
             self._checked_session = session
-            self._unchecked = dict(self._topics)
+            self._dirty_topics = dict(self._topics)
         missing = {}
-        for key, topic in self._unchecked.items():
+        for key, topic in self._dirty_topics.items():
             if not topic.is_open(session):
                 missing[key] = topic
             elif not topic.inboxes:
                 del self._topics[key]
-        self._unchecked = missing
+        self._dirty_topics = missing
         return list(missing.values())
 
     def close(self) -> None:
@@ -82,5 +82,5 @@ class Subscriptions:
 
     def _note_change(self, key: tuple[str, str]) -> None:
         if key in self._topics:
-            self._unchecked[key] = self._topics[key]
+            self._dirty_topics[key] = self._topics[key]
         self._on_change()

@@ -136,7 +136,7 @@ def start_in_thread(run: Run) -> Callable[[], None]:
 def _serve(run: Run, loop: asyncio.AbstractEventLoop) -> None:
     assert run.task
     try:
-        with _own_thread(loop):
+        with _isolate_from_greenlets(loop):
             loop.run_until_complete(run.task)
             remaining = asyncio.all_tasks(loop)
             if remaining:
@@ -146,7 +146,7 @@ def _serve(run: Run, loop: asyncio.AbstractEventLoop) -> None:
 
 
 @contextlib.contextmanager
-def _own_thread(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
+def _isolate_from_greenlets(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
     """Gives the loop a thread to itself, also where gevent or eventlet have made that thread a greenlet.
 
     asyncio keeps the running loop for each real thread. Other greenlets must not see this loop: they would be treated

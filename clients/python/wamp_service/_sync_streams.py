@@ -16,7 +16,7 @@ from ._threads import in_handler_thread
 Block = Callable[[Coroutine[Any, Any, Any]], Any]
 
 
-class _Reading:
+class _StreamReader:
     """Takes the items of an async generator on the service's event loop."""
 
     def __init__(self, items: AsyncGenerator[Any, None]) -> None:
@@ -50,12 +50,12 @@ class _Reading:
 
 # The open streams that are read outside handlers and jobs. They are canceled at exit, whereas handlers and jobs still
 # finish.
-_outside_handlers: set[_Reading] = set()
+_outside_handlers: set[_StreamReader] = set()
 
 
 def read_blocking(items: AsyncGenerator[Any, None], block: Block) -> Generator[Any, None, None]:
     """Yields the items of Service.stream. Closing the generator cancels the call."""
-    reading = _Reading(items)
+    reading = _StreamReader(items)
     if not in_handler_thread():
         _outside_handlers.add(reading)
     try:

@@ -10,7 +10,7 @@ import threading
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from ._permits import Claim, Permits, inherit
+from ._permits import PermitRequest, Permits, inherit
 
 
 class _Thread(threading.Thread):
@@ -42,7 +42,7 @@ def in_handler_thread() -> bool:
     return isinstance(threading.current_thread(), _Thread)
 
 
-def lasting_threads() -> list[threading.Thread]:
+def threads_blocking_exit() -> list[threading.Thread]:
     """Returns the threads for which Python waits at exit."""
     others = [thread for thread in threading.enumerate() if thread is not threading.main_thread()]
     return [thread for thread in others if not thread.daemon and not isinstance(thread, _Thread)]
@@ -89,7 +89,7 @@ class Worker:
         self._thread: _Thread | None = None
         self.context: contextvars.Context | None = None  # the context in which functions run in _thread
         # The thread permit that reserve() has requested. Its source is None once the permit is released.
-        self._reserved: Claim | None = None
+        self._reserved: PermitRequest | None = None
         self.queued = False  # true while a function waits for a thread permit
 
     async def invoke(self, function: Callable[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Any:
@@ -140,12 +140,12 @@ class Worker:
             self._thread = None
             self.context = None
 
-    async def _admission(self, claim: Claim) -> None:
+    async def _admission(self, claim: PermitRequest) -> None:
         self.queued = True
         await claim.admitted.wait()
         self.queued = False
 
-    def _submit(self, claim: Claim, function: Callable[[], Any]) -> "asyncio.Future[Any]":
+    def _submit(self, claim: PermitRequest, function: Callable[[], Any]) -> "asyncio.Future[Any]":
         if not self._thread or self.context is None:
             self._thread = self._threads.take()
             self.context = contextvars.copy_context()

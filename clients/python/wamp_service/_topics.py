@@ -94,12 +94,12 @@ class Topic:
         self._on_change = on_change
         # True while unsubscribed because a handler's queue was full. The history keeps the missed events.
         self._paused = False
-        self._began = False  # a router has accepted a SUBSCRIBE since the first handler was added
+        self._was_subscribed = False  # a router has accepted a SUBSCRIBE since the first handler was added
         # Incremented to invalidate the current subscription, whose events are then ignored until it is unsubscribed.
         self._epoch = 0
         self._session: Session | None = None  # the session in which _subscription is valid
         self._subscription = 0
-        self._subscribed_in = 0  # the value of _epoch when _subscription was requested
+        self._subscribed_epoch = 0  # the value of _epoch when _subscription was requested
         self._lack_retained: list[Inbox] = []  # the inboxes whose retained events are yet to be requested
         self._get_retained: list[Inbox] = []  # the inboxes for which the last SUBSCRIBE requested retained events
 
@@ -122,7 +122,7 @@ class Topic:
                 inboxes.remove(inbox)
         if not self.inboxes:
             self.position = None
-            self._began = False
+            self._was_subscribed = False
             self._epoch += 1
         self.continue_if_room()
         self._on_change()
@@ -141,12 +141,12 @@ class Topic:
     def is_open(self, session: Session) -> bool:
         """Reports whether the subscription in session is up to date, so that no SUBSCRIBE or UNSUBSCRIBE is due."""
         if self._is_subscribed(session):
-            return self._subscribed_in == self._epoch and not self._lack_retained
+            return self._subscribed_epoch == self._epoch and not self._lack_retained
         return not self.inboxes or self._paused
 
     async def open(self, session: Session) -> None:
         while not self.is_open(session):
-            if self._is_subscribed(session) and self._subscribed_in != self._epoch:
+            if self._is_subscribed(session) and self._subscribed_epoch != self._epoch:
                 await self._unsubscribe(session)
             else:
                 await self._subscribe(session)
@@ -160,14 +160,14 @@ class Topic:
         asking = [inbox for inbox in (self._lack_retained if again else self.inboxes) if inbox.retained]
 
         def on_subscribed(subscribed: Message, _: bytes) -> None:
-            missed = not self._is_subscribed(session) and self._began
+            missed = not self._is_subscribed(session) and self._was_subscribed
             self._session = session
             self._subscription = subscribed[2]
-            self._subscribed_in = epoch
+            self._subscribed_epoch = epoch
             session.subscribers[self._subscription] = self._receive
             if epoch != self._epoch:
                 return
-            self._began = True
+            self._was_subscribed = True
             for inbox in self.inboxes:
                 inbox.refusal = None
             self._get_retained = [inbox for inbox in asking if inbox.topic]
@@ -184,13 +184,13 @@ class Topic:
         await session.request(_json.SUBSCRIBE, _json.fields(options, self.uri), on_subscribed).answer
 
     async def _unsubscribe(self, session: Session) -> None:
-        if not session.autobahn_has(self._subscription):
+        if not session.autobahn_subscribes(self._subscription):
             with contextlib.suppress(CallError):  # the subscription or its session has ended already
                 await session.request(_json.UNSUBSCRIBE, _json.fields(self._subscription)).answer
         session.subscribers.pop(self._subscription, None)
 
     def _receive(self, msg: Message, data: bytes) -> None:
-        if self._subscribed_in != self._epoch:
+        if self._subscribed_epoch != self._epoch:
             return
         details = msg[3]
         if "_position" in details and self.position is not None:
@@ -216,4 +216,4 @@ class Topic:
     def _must_pause(self) -> bool:
         if not self.position or not any(inbox.resumes and inbox.queue.full for inbox in self.inboxes):
             return False
-        return self._session is not None and not self._session.autobahn_has(self._subscription)
+        return self._session is not None and not self._session.autobahn_subscribes(self._subscription)

@@ -16,7 +16,7 @@ from ._sockets import connect
 from ._tasks import log, wait_any
 
 # The silence timeout is divided into this many checks.
-_CHECKS = 8
+_CHECKS_PER_TIMEOUT = 8
 # A warning is logged if the event loop is blocked for this many seconds. From 2.5 s on, a job can lose a lease of the
 # default duration.
 _STALL = 2.0
@@ -28,8 +28,8 @@ _READ_PING = b"read"
 _READ_WAIT = 1.0
 # Messages of at least this many bytes get their WebSocket masking from _text_frame, because Autobahn without native
 # code masks slowly, byte by byte.
-_LARGE = 128
-_NATIVE_MASKER = type(create_xor_masker(b"mask", _LARGE)).__module__ != "autobahn.websocket.xormasker"
+_FAST_MASK_MIN_SIZE = 128
+_NATIVE_MASKER = type(create_xor_masker(b"mask", _FAST_MASK_MIN_SIZE)).__module__ != "autobahn.websocket.xormasker"
 # The first byte of an unfragmented text frame, and the mask bit and length codes of the second (RFC 6455, section 5.2).
 _WHOLE_TEXT = 0x81
 _MASKED = 0x80
@@ -82,7 +82,7 @@ class Protocol(WampWebSocketClientProtocol):
             super().send(msg)
 
     def sendMessage(self, payload: bytes, isBinary: bool = False) -> None:
-        if _NATIVE_MASKER or len(payload) < _LARGE or isBinary or self.state != self.STATE_OPEN:
+        if _NATIVE_MASKER or len(payload) < _FAST_MASK_MIN_SIZE or isBinary or self.state != self.STATE_OPEN:
             super().sendMessage(payload, isBinary)
         else:
             self.sendData(_text_frame(payload))
@@ -115,7 +115,7 @@ class Protocol(WampWebSocketClientProtocol):
         if self.transport:
             self.transport.abort()
 
-    def disown(self) -> None:
+    def close_after_fork(self) -> None:
         """Closes a forked process's copy of the socket, which would keep the connection open beyond the parent's end.
 
         The descriptor stays allocated, because the socket object still owns its number.
@@ -128,8 +128,8 @@ class Protocol(WampWebSocketClientProtocol):
     async def wait_for_silence(self, timeout: float) -> None:
         """Returns when the router has sent nothing for timeout seconds, during which the socket was read."""
         self.sendPing()  # a busy router sends heartbeats only to clients that have pinged
-        while self._quiet < _CHECKS:
-            await _sleep_and_report_stall(timeout / _CHECKS)
+        while self._quiet < _CHECKS_PER_TIMEOUT:
+            await _sleep_and_report_stall(timeout / _CHECKS_PER_TIMEOUT)
             self._quiet = self._quiet + 1 if self._reading else 0
             if self._quiet == 2 or not self._reading:  # without reading, only a write reveals a closed connection
                 self.sendPing()

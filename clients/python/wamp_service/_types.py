@@ -22,9 +22,9 @@ Arguments = tuple[list[Any], dict[str, Any]]
 # An error names at most this many fields.
 _MAX_FIELDS = 5
 # If the argument "returns" has one of these types, it is data for the callee and not a result type.
-_DATA = (type(None), str, bytes, int, float, decimal.Decimal, list, tuple, dict)
+_DATA_TYPES = (type(None), str, bytes, int, float, decimal.Decimal, list, tuple, dict)
 # Caches for each pydantic TypeAdapter whether its validators get the raw input, and so may modify it.
-_exposing: "weakref.WeakKeyDictionary[Any, bool]" = weakref.WeakKeyDictionary()
+_exposes_input_cache: "weakref.WeakKeyDictionary[Any, bool]" = weakref.WeakKeyDictionary()
 
 
 class MismatchError(Exception):
@@ -45,7 +45,7 @@ def take_converter(uri: str, keywords: dict[str, Any]) -> Callable[[Any], Any]:
 
     The function raises CallError for a result that does not fit.
     """
-    if isinstance(keywords.get("returns"), _DATA):
+    if isinstance(keywords.get("returns"), _DATA_TYPES):
         return lambda value: value
     annotation = keywords.pop("returns")
     try:
@@ -261,7 +261,7 @@ def _saved_as_json(saved: bytes | str | None) -> str | None:
 
 
 def _may_change_values(adapter: Any) -> bool:
-    if adapter not in _exposing:
+    if adapter not in _exposes_input_cache:
         # dict() makes pydantic build a deferred schema.
-        _exposing[adapter] = exposes_input(dict(adapter.core_schema))
-    return _exposing[adapter]
+        _exposes_input_cache[adapter] = exposes_input(dict(adapter.core_schema))
+    return _exposes_input_cache[adapter]

@@ -129,7 +129,7 @@ class TestClient:
             self._router.client = self._client._wamp_service.run.connection.session
             self._register_stand_ins()
             await self._start(self._service)
-            while self._lifecycle.run.steps:
+            while self._lifecycle.run.callback_tasks:
                 await self._settle()
             await self._settle()
         except BaseException:

@@ -1,8 +1,9 @@
 // Package callsettings looks up the settings of a call, such as its timeout, from the called URI and the WampProcedures and
 // WampServices. It is the only implementation of that rule, which docs/procedures.md describes for users.
 //
-// To add a setting, add it to Settings and Overrides, merge it in layers.add and layers.over, and read it from the resources
-// in resources.go. Also add it to the reference implementation in the tests of router/internal/server/realms.
+// To add a setting, add it to Settings and Overrides, merge it in rankedOverrides.add and rankedOverrides.applyTo, and read
+// it from the resources in resources.go. Also add it to the reference implementation in the tests of
+// router/internal/server/realms.
 package callsettings
 
 import (
@@ -41,7 +42,7 @@ const (
 	End
 )
 
-// Name identifies a registration or a declaration in a realm.
+// Name identifies a registration, or a procedure in a manifest, by its URI and match policy.
 type Name struct {
 	Match wamp.Match
 	URI   string
@@ -67,11 +68,11 @@ type Overrides struct {
 // Declaration combines the WampService entry and the WampProcedure for one URI and match policy. Either may be absent.
 type Declaration struct {
 	Name
-	// Service is the id of the WampService that the name belongs to, or "".
+	// Service is the ID of the WampService that covers this URI or pattern, or "".
 	Service string
 	// Base holds the WampService's settings, or the WampProcedure's if Service is empty.
 	Base Settings
-	// Position is the 1-based index of this name in the service's spec.procedures, or 0 if it is not listed there.
+	// Position is the 1-based index of this URI or pattern in the service's spec.procedures, or 0 if it is not listed there.
 	Position int
 	// Entry holds the overrides from the service's spec.procedures, and Procedure those from a WampProcedure with this name.
 	Entry, Procedure Overrides
@@ -81,7 +82,8 @@ type Declaration struct {
 type Realm struct {
 	named    map[Name]*Declaration
 	patterns pattern.Index[*Declaration]
-	// listed maps a service's ID to its declared exact URIs. resends is the set of services with any idempotent procedure.
+	// exactURIs maps a service's ID to its declared exact URIs. idempotentServices is the set of services with any
+	// idempotent procedure.
 	listed  map[string][]string
 	resends map[string]bool
 	// hasHandoverPolicy is true if any declaration sets duringHandover to Overlap or End.
@@ -114,8 +116,9 @@ func NewRealm(declarations []Declaration) *Realm {
 // Lookup returns the settings for a call of uri. registration names the registration that receives the call, or is nil if
 // there is none.
 //
-// The declaration of the registration applies. Without a registration, the most specific declaration that matches
-// the URI applies. In a service, every entry that matches the URI overrides the service, whatever was registered.
+// The settings come from the WampProcedure or WampService that covers the registration. Without a registration, they come
+// from the most specific one that matches uri. In a WampService, every entry of spec.procedures that matches uri overrides
+// the service's settings, whatever was registered.
 func (r *Realm) Lookup(uri string, registration *Name) Settings {
 	if r == nil {
 		return Settings{}
@@ -137,7 +140,8 @@ func (r *Realm) Lookup(uri string, registration *Name) Settings {
 	return settings
 }
 
-// DuringHandover returns Lookup(uri, &registration).DuringHandover. It skips the lookup if the whole realm uses the default.
+// DuringHandover returns what happens to an open call of uri during a planned change of the active instance. It is faster
+// than Lookup if the whole realm uses the default.
 func (r *Realm) DuringHandover(uri string, registration Name) HandoverPolicy {
 	if r == nil || !r.hasHandoverPolicy {
 		return Wait
@@ -155,7 +159,8 @@ func (r *Realm) withoutRegistration(uri string, exact *Declaration) Settings {
 	}
 	settings := r.resolve(uri, best.Name, best, exact)
 	if best.Service == "" {
-		// A callee that registers any matching pattern would receive the call, so use the longest hold of those patterns.
+		// A callee that registers any matching pattern would receive the call. So let the call wait for a callee for the
+		// longest spec.hold among those patterns.
 		r.patterns.Each(uri, func(d *Declaration) {
 			settings.Hold = max(settings.Hold, r.resolve(uri, d.Name, d, exact).Hold)
 		})
@@ -226,7 +231,7 @@ func (r *Realm) serviceOf(registration Name) (service string) {
 	return service
 }
 
-// Matches reports whether a declaration matches the URI. If none does, its calls have no settings.
+// Matches reports whether any WampProcedure or WampService covers uri. If none does, its calls have no settings.
 func (r *Realm) Matches(uri string) bool {
 	if r == nil {
 		return false
@@ -262,7 +267,8 @@ func (r *Realm) Listed(service string) []string {
 	return r.listed[service]
 }
 
-// layers holds the highest-ranking override so far for each setting, so overrides may be added in any order.
+// rankedOverrides keeps, for each call setting, the override with the highest precedence so far. So overrides may be added
+// in any order.
 type layers struct {
 	idempotent  layer[bool]
 	hold        layer[time.Duration]

@@ -15,7 +15,8 @@ const Unbounded = time.Duration(math.MaxInt64)
 type Pool struct {
 	// Queue is nil unless spec.queue is set.
 	Queue *Queue
-	// Errors is outlierDetection.errors, or nil if that is empty.
+	// Errors selects the error URIs that count as failures of a callee (spec.outlierDetection.errors). It is nil if that
+	// field is empty.
 	Errors *v1alpha1.ErrorURIs
 	// Reroute is true if each callee is treated as if it had announced the WAMP feature call_reroute.
 	Reroute bool
@@ -31,15 +32,18 @@ var NoPool = &Pool{}
 
 // Queue holds the values of spec.queue, which configures how calls wait for a busy callee.
 type Queue struct {
-	// Timeout is Unbounded if it is not set.
+	// Timeout is how long a call may wait for a busy callee. It is Unbounded if spec.queue sets no timeout.
 	Timeout time.Duration
-	// Fairness is the zero value if it is not set.
+	// Fairness defines the groups of callers whose waiting calls are served in rotation. It is the zero value if it is not
+	// set.
 	Fairness v1alpha1.QueueFairness
-	// SharesTime is true if spec.queue.share is Time.
+	// SharesTime is true if spec.queue.share is Time: each group of callers then gets the same amount of the callees' time,
+	// instead of the same number of calls.
 	SharesTime bool
 }
 
-// SharesTime reports whether spec.queue.share is Time. p may be nil.
+// SharesTime reports whether each group of callers gets the same amount of the callees' time, instead of the same number of
+// calls (spec.queue.share is Time). p may be nil.
 func (p *Pool) SharesTime() bool { return p != nil && p.Queue != nil && p.Queue.SharesTime }
 
 // MaxWait returns how long a call may wait for a busy callee: the queue's timeout, but at most half of the call's timeout. A

@@ -16,8 +16,8 @@ const (
 	recordingLag = 3 * time.Second
 )
 
-// withEndings removes the SessionEnded events from events. It copies their Ending (stopped or crashed) to the departures,
-// failovers and outages that those sessions caused.
+// applyExitKinds removes the SessionEnded events from the list. Each says whether an instance stopped or crashed. That fact
+// is copied to the other events that the end of the session caused: the instance leaving, failovers and outages.
 func withEndings(events []*Event) []*Event {
 	endings := map[string]Ending{} // by session ID
 	for _, e := range ofKind(events, SessionEnded) {
@@ -37,8 +37,8 @@ func withEndings(events []*Event) []*Event {
 	return events
 }
 
-// endingBefore returns whether the instance that caused effect, a failover or an outage, stopped or crashed. It picks the
-// departure closest in time among those that can be the cause, and returns "" if there is none.
+// exitKindOfCause returns whether the instance that caused a failover or an outage (effect) stopped or crashed. Of the
+// InstanceLeft events in departures that can be the cause, it uses the closest in time. It returns "" if there is none.
 func endingBefore(effect *Event, departures []*Event) Ending {
 	var ending Ending
 	nearest := maxEffectDelay

@@ -48,12 +48,13 @@ const (
 	HandoverDelayed Kind = "HandoverDelayed"
 	// ManifestsChanged means that the router has loaded changed realms, services or procedures. Change.ID is their hash.
 	ManifestsChanged Kind = "ManifestsChanged"
-	// SessionEnded records whether the session in Change.ID stopped or crashed. Only the session's own router sees that, and
-	// notifies the others. Merge copies the Ending to the changes that the session caused, and omits this change.
+	// SessionEnded records whether the instance with the session in Change.ID stopped or crashed. Only the session's own
+	// router sees that, and notifies the others. Merge copies that fact to the failovers and other changes that the
+	// session's end caused, and omits this change.
 	SessionEnded Kind = "SessionEnded"
 )
 
-// CallsRejected is the Change.ID for the problem that a callee rejects most of its calls. Effect.Failed does not include
+// CallsRejected is the Change.ID for the problem that a callee rejects most of its calls. CallStats.Failed does not include
 // those calls.
 const CallsRejected = string(view.CallsFail) + " rejected"
 
@@ -64,7 +65,7 @@ const DelayRepeatsWithin = 75 * time.Second
 // session.
 type Ending string
 
-// The values of Ending.
+// The ways in which an instance can end its session.
 const (
 	// Stopped means that the instance unregistered or sent GOODBYE.
 	Stopped Ending = "stopped"
@@ -91,7 +92,7 @@ type Change struct {
 	ID string `json:"id,omitempty"`
 	// More is true if the same happened to further procedures, which were not recorded.
 	More bool `json:"more,omitempty"`
-	// Ending says how the instance left, if an instance's departure caused this change.
+	// ExitKind says whether the instance stopped or crashed, if this change was caused by an instance leaving.
 	Ending Ending `json:"ending,omitempty"`
 	// Detail states a problem, or names the changed manifests.
 	Detail string `json:"detail,omitempty"`
@@ -107,15 +108,15 @@ func (c *Change) ofInstance() bool { return c.Kind == InstanceJoined || c.Kind =
 
 // Impact holds the call statistics of one router's callers around the time of a change.
 type Impact struct {
-	// At and Subject identify the change. After a change of a router, an empty Subject covers all services and procedures
-	// that have no change of their own. If the router knows no change that explains failed calls, At is the time of the
-	// failures.
+	// At and Subject identify the Change, such as a failover, to which the call statistics belong. If a router joined or
+	// left, an empty Subject covers all services and procedures that have no Change of their own. If no Change explains
+	// failed calls, At is the time of the failures.
 	At time.Time `json:"at"`
 	view.Subject
 	Effect
 }
 
-// Effect holds statistics of the calls that ended around the time of a change.
+// CallStats holds statistics of the calls that ended around the time of a change in the cluster, such as a failover.
 type Effect struct {
 	Calls uint64 `json:"calls"`
 	// Failed is the number of calls that got no answer from the application. Calls of unknown URIs, and calls that were
@@ -150,7 +151,7 @@ type History struct {
 	// readers before 0.6.0 do not support these kinds.
 	Findings []Change `json:"findings,omitempty"`
 	Impacts  []Impact `json:"impacts,omitempty"`
-	// Inherited are the histories of routers that have stopped. They have no Inherited of their own.
+	// Inherited holds the histories that stopping routers have passed to this router. They are not nested any further.
 	Inherited []*History `json:"inherited,omitempty"`
 }
 
@@ -161,7 +162,8 @@ const MaxEntries = 500
 // fits.
 const maxInherited = 12 * MaxEntries
 
-// Log is the bounded history of one router. The zero value is empty. It is not safe for concurrent use.
+// Log is one router's bounded record of changes in the cluster, such as lost routers and failovers. The zero value is empty.
+// It is not safe for concurrent use.
 type Log struct {
 	version uint64
 	// Each kind of change has its own list, so that a crash-looping instance cannot displace the record of a lost router.
@@ -179,7 +181,7 @@ type Log struct {
 	inherited []*History
 }
 
-// Add records a change, and drops the oldest one of its list if that is full.
+// Add records a change. If the log already holds MaxEntries changes of that category, it drops the oldest.
 func (l *Log) Add(c Change) {
 	l.version++
 	switch {
@@ -198,7 +200,8 @@ func (l *Log) Add(c Change) {
 	}
 }
 
-// Extend sets Until and Detail of the recorded problem with the same time, subject and reason.
+// UpdateProblem updates the end time and the description of a recorded problem that still lasts. It finds the record by the
+// problem's time, subject and reason.
 func (l *Log) Extend(problem Change) {
 	for i := range slices.Backward(l.problems) {
 		known := &l.problems[i]

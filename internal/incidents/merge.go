@@ -21,7 +21,7 @@ const (
 	quietPeriod = 15 * time.Second
 	// lossDetectionLag is how much later the loss of a router may be recorded than its first effects.
 	lossDetectionLag = 3 * time.Second
-	// maxEvents is the maximum length of Incident.Events.
+	// maxEvents is the maximum number of events that one incident lists.
 	maxEvents = 60
 )
 
@@ -51,8 +51,8 @@ type Incident struct {
 	Clauses []string `json:"-"`
 	// Subjects are the services and procedures that have changed.
 	Subjects []view.Subject `json:"subjects,omitempty"`
-	// Callers sums up the incident's effect on calls. Uncounted names the routers whose counts are lost, and so missing from
-	// Callers.
+	// Callers sums up the incident's effect on calls. RoutersWithLostCounts names the routers whose call counts are lost,
+	// and so missing from that sum.
 	Callers   Effect   `json:"callers"`
 	Uncounted []string `json:"uncounted,omitempty"`
 	// Events are the changes, the oldest first. Omitted is the number of those left out in the middle.
@@ -72,7 +72,7 @@ func (i *Incident) LocalSummary() string {
 	return strings.Join(i.changes, "; ") + "; " + failedCalls(i.Callers.Failed) + " at this router"
 }
 
-// Event is a change with the routers that saw it.
+// Event is a change in the cluster, such as a failover, together with the names of the routers that recorded it.
 type Event struct {
 	Change
 	// Text states the change in a sentence.
@@ -82,8 +82,9 @@ type Event struct {
 	// events.
 	Isolated bool `json:"isolated,omitempty"`
 
-	members []string // the member names of the routers in SeenBy
-	// cutOff is set if Isolated is true. It is the RouterLost event that the larger side recorded for a router in SeenBy.
+	members []string // identifies the process of each router in SeenBy
+	// isolationCause is set if only routers on the smaller side of a network partition saw this event. It is the RouterLost
+	// event that the larger side recorded for one of them.
 	cutOff *Event
 }
 
@@ -206,8 +207,8 @@ func markIsolated(events []*Event) {
 type eventGroup struct {
 	events      []*Event
 	first, last time.Time
-	// disrupted is true if any event is more than an arrival, a delayed handover or a change of manifests. routerLeft is
-	// when a router last stopped or was lost, or zero.
+	// disrupted is true if the incident includes anything other than a router or instance joining, a delayed handover or a
+	// change of manifests. routerLeft is when a router last stopped or was lost, or zero.
 	disrupted  bool
 	routerLeft time.Time
 	hasRouter  bool
@@ -292,7 +293,8 @@ func group(events []*Event) []*eventGroup {
 	}
 	for _, e := range events {
 		cause := e
-		// Terminates, because each step leads to an event that more routers saw.
+		// Follow the chain of causes to an event that the larger side of the partition saw. The loop terminates, because
+		// each step leads to an event that more routers saw.
 		for cause.Isolated {
 			cause = cause.cutOff
 		}
@@ -303,7 +305,8 @@ func group(events []*Event) []*eventGroup {
 	return all
 }
 
-// endsDelay reports whether e is the handover that the HandoverDelayed event delay refers to.
+// endsDelay reports whether e is the change of the active instance that an earlier HandoverDelayed event reported as
+// delayed.
 func (e *Event) endsDelay(delay *Event) bool {
 	handedOver := e.Kind == Moved || e.Kind == LeaseMoved
 	return handedOver && !e.isFailure() && e.At.Sub(delay.Until) <= DelayRepeatsWithin
@@ -350,7 +353,8 @@ func (g *eventGroup) accepts(e *Event) bool {
 	case e.Kind == ProblemFound || e.Kind == HandoverDelayed:
 		return g.subjects[e.Subject] || e.At.Sub(g.routerLeft) <= quietPeriod || g.hasCaused(e)
 	case !e.isArrival() && !g.disrupted:
-		return false // a disruption does not join an incident that so far had none
+		// Do not add a disruptive event, such as a lost instance, to an incident that has been harmless so far.
+		return false
 	case e.ofRouter():
 		return g.hasRouter
 	case !e.isArrival() && e.At.Sub(g.routerLeft) <= quietPeriod:

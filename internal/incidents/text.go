@@ -96,7 +96,7 @@ func (c *Change) statement() string {
 		}
 		return text
 	}
-	return fmt.Sprintf("%s: %s", name, c.Kind) // a kind of a later release
+	return fmt.Sprintf("%s: %s", name, c.Kind) // an unknown kind, recorded by a newer router
 }
 
 // clauses groups names by the phrase that describes them, for texts such as "a and b restarted". The phrases keep the order
@@ -185,7 +185,7 @@ func changeClauses(events []*Event, subjects []view.Subject) []string {
 	case len(ofKind(events, RouterLost)) > 0: // the lost router is already mentioned, and explains the other failures
 	case hidden >= 0:
 		out = append(out, failures[hidden].statement())
-	case len(failures) > 0 && !slices.ContainsFunc(failures, isNamed): // all failures were cut by maxClauses
+	case len(failures) > 0 && !slices.ContainsFunc(failures, isNamed): // the limit on the summary's length has dropped all failures
 		out = append(out, failures[0].statement())
 	case len(out) == 0:
 		out = append(out, events[0].statement())
@@ -209,7 +209,7 @@ func subjectClauses(events []*Event, subjects []view.Subject) (out []string, nam
 	}
 	routerLost := len(ofKind(events, RouterLost)) > 0
 	var outages, moves, instances clauses
-	incomplete := map[string]bool{} // by the text of a predicate
+	incomplete := map[string]bool{} // keyed by the summary phrase
 	predicates := map[view.Subject]predicate{}
 	for _, subject := range subjects {
 		own := bySubject[subject]

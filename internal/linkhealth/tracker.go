@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// RecentFor is the longest gap between two link failures that belong to the same series.
+	// MaxFailureGap is the longest gap between two link failures that belong to the same series.
 	RecentFor = 15 * time.Minute
 	// SlowRoundTrip is the round-trip time above which a ping is late. It is below the 0.8 s within which a majority of the
 	// routers must answer.
@@ -31,7 +31,7 @@ const (
 	keptFor = time.Hour
 )
 
-// Breaks is a series of link failures, each within RecentFor of the previous one.
+// FailureSeries is a series of link failures, each within MaxFailureGap of the previous one.
 type Breaks struct {
 	Count uint64    `json:"count"`
 	First time.Time `json:"first"`
@@ -57,7 +57,7 @@ type Peer struct {
 	Latest Breaks
 	// Losses is the most recent series of times that the other router was lost and restarted.
 	Losses Breaks
-	// SlowSince is zero unless the link is slow.
+	// SlowSince is when pings to the other router became slow, or zero if they are not slow.
 	SlowSince time.Time
 }
 
@@ -76,7 +76,8 @@ type peerState struct {
 	losses Breaks
 	// stopping is true if the linked process has announced its shutdown.
 	stopping bool
-	// brokeAt is when the link broke, or zero while it is up. uncounted holds the reason until the break has been counted.
+	// brokeAt is when the link broke, or zero while it is up. pendingBreakReason holds the reason until the break is
+	// counted, which happens only once the other router is known to have survived it.
 	brokeAt   time.Time
 	uncounted Reason
 	// lastPrompt is when a ping was last answered in time, or the link came up.
@@ -86,8 +87,8 @@ type peerState struct {
 	firstLate, lastLate time.Time
 }
 
-// Linked records that a link to the process member of the router replica has come up. Broke must have been called for any
-// previous link to that process.
+// RecordLinkUp records that a link to another router has come up. replica is that router's name, and member identifies its
+// process. RecordLinkDown must have been called for any previous link to that process.
 func (t *Tracker) Linked(replica, member string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -109,7 +110,7 @@ func (t *Tracker) Linked(replica, member string) {
 	p.lastPrompt = time.Now()
 }
 
-// Stopping records that another router's process has announced its shutdown. It must be called before Broke.
+// RecordShutdown records that another router's process has announced its shutdown. It must be called before RecordLinkDown.
 func (t *Tracker) Stopping(replica, member string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -119,7 +120,7 @@ func (t *Tracker) Stopping(replica, member string) {
 	}
 }
 
-// Broke records the end of a link.
+// RecordLinkDown records that the link to another router has ended, and why.
 func (t *Tracker) Broke(replica, member string, reason Reason) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

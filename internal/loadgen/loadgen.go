@@ -25,7 +25,7 @@ const (
 type Generator struct {
 	stopped atomic.Bool
 	workers sync.WaitGroup
-	open    atomic.Int64 // calls started by Offer that have no answer yet
+	open    atomic.Int64 // unanswered calls of CallAtRate
 	buckets [64 << subBits]atomic.Uint64
 
 	mu       sync.Mutex
@@ -107,7 +107,7 @@ func (g *Generator) Failures() map[string]uint64 {
 }
 
 // Stop stops making calls and waits up to stopTimeout for the open ones. After a timeout it records a failure for each open
-// call of Offer, and at least one.
+// call of CallAtRate, and at least one.
 func (g *Generator) Stop() {
 	g.stopped.Store(true)
 	ended := make(chan struct{})

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxOpen limits the number of unanswered calls of Offer, to bound memory use.
+// maxOpen limits the number of unanswered calls of CallAtRate, to bound memory use.
 const maxOpen = 100_000
 
 var errTooManyOpen = errors.New("not sent: too many calls are open")

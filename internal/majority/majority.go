@@ -1,5 +1,6 @@
-// Package majority decides whether a set of routers is a majority of the cluster. Routers need one for claiming slots, and
-// for votes, leases and calls. [Side] states the rule, and explains why it is safe.
+// Package majority decides whether a set of routers is a majority of the cluster. Routers need a majority to take over the
+// management of procedures, elect active instances, grant leases and route calls. [Supporters] states the rule, and explains
+// why it is safe.
 //
 // This package and the operator's package scaling use these terms:
 //
@@ -42,9 +43,9 @@ func MinSize(prefix, name string) int64 {
 
 // Side is the set of routers that support one router, for example by voting for it or by being connected to it.
 //
-// A router is eligible for the cluster size n if n includes it, and its own cluster size is at most n. A side is a majority
-// of n if it has more than n/2 eligible routers. Two values of n are tried: the cluster size of the supported router, and
-// the largest one on the side.
+// A router is eligible for the cluster size n if n includes it, and its own cluster size is at most n. The supporters are a
+// majority of n if more than n/2 of them are eligible. Two values of n are tried: the cluster size of the supported router,
+// and the largest cluster size among the supporters.
 //
 // Any two majorities share a router, provided that the cluster changes by single steps, as in Raft: the router with the
 // ordinal n+1 starts only when at least half of the routers that n includes have a cluster size above n. The reasons are:
@@ -57,18 +58,19 @@ func MinSize(prefix, name string) int64 {
 // Shrinking takes the same steps backwards. Package scaling of the operator takes these steps, and its tests check every
 // order of them against this type.
 type Side struct {
-	// own is the cluster size of the router for which the side is counted. largest is the maximum of own and the added
-	// routers' cluster sizes.
+	// ownClusterSize is the number of routers that the supported router believes the cluster to have. largestClusterSize is
+	// the maximum of that number and the added routers' cluster sizes. They differ while the cluster is being scaled.
 	own, largest int64
-	// all holds the added routers that know their cluster size. inOwn holds the subset whose Size and MinSize are at most
-	// own.
+	// all holds the added routers that know their cluster size. eligibleForOwnSize holds those whose ordinal is below
+	// ownClusterSize, and whose cluster size does not exceed it.
 	all, inOwn routerSet
 }
 
-// NewSide returns an empty Side for a router with the given cluster size. size is 0 with the partition policy Available.
+// NewSupporters returns an empty set of supporters, such as voters, for a router with the given cluster size. size is 0 with
+// the partition policy Available.
 func NewSide(size int64) Side { return Side{own: size, largest: size} }
 
-// Add adds a router.
+// Add counts the router v towards the majority.
 func (s *Side) Add(v Voter) {
 	if v.Size == NoSize {
 		return
@@ -85,12 +87,12 @@ func (s *Side) IsMajority() bool {
 	return s.own == 0 || 2*s.inOwn.within(s.own) > s.own || s.ExceedsHalfOf(s.largest)
 }
 
-// ExceedsHalfOf reports whether the side contains more than half of the routers of a cluster of the given size. It ignores
-// the routers' own cluster sizes, so a true result does not imply IsMajority.
+// ExceedsHalfOf reports whether s contains more than half of the routers of a cluster of the given size. It ignores which
+// cluster sizes the routers have loaded, so a true result does not imply IsMajority.
 func (s *Side) ExceedsHalfOf(size int64) bool { return 2*s.all.within(size) > size }
 
-// IsComplete reports whether the side contains all routers, going by the largest cluster size that any of them has loaded.
-// It is false with the partition policy Available.
+// IsComplete reports whether s contains all routers, going by the largest cluster size that any of them has loaded. It is
+// false with the partition policy Available.
 func (s *Side) IsComplete() bool { return s.own != 0 && s.all.within(s.largest) >= s.largest }
 
 // trackedOrdinals is the number of ordinals for which a routerSet has a bit. The operator never runs more routers than that.
@@ -118,8 +120,9 @@ func (t *routerSet) add(minSize int64) {
 	}
 }
 
-// within returns the number of routers whose ordinal is below size, plus those without an ordinal. The routers in t.high are
-// counted only if all their ordinals are below size.
+// countBelow returns the number of routers whose ordinal is below size, plus those without an ordinal. Ordinals from
+// trackedOrdinals upwards are not stored individually, so those routers are counted only if all their ordinals are below
+// size.
 func (t *routerSet) within(size int64) int64 {
 	count := t.unnumbered + int64(bits.OnesCount64(t.low&(1<<uint64(size)-1)))
 	if t.highMinSize <= size {

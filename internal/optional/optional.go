@@ -10,7 +10,7 @@ import (
 	"errors"
 )
 
-// marker begins every line of an optional document.
+// marker begins every line of a YAML document that is commented out so that older routers skip it.
 const marker = "#+ "
 
 // Hide returns a YAML document as comments. It fails if the document has a line break other than a line feed,
@@ -27,8 +27,8 @@ func Hide(document []byte) ([]byte, error) {
 	return hidden, nil
 }
 
-// Reveal undoes Hide for all hidden documents in content. Line numbers do not change. Strings in other documents are not
-// affected, because the lines of a YAML string are indented.
+// Uncomment restores all YAML documents in content that CommentOut has turned into comments. Line numbers do not change.
+// Strings in other documents are not affected, because the lines of a YAML string are indented.
 func Reveal(content []byte) []byte {
 	content = bytes.TrimPrefix(content, []byte(marker))
 	return bytes.ReplaceAll(content, []byte("\n"+marker), []byte("\n"))

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Finding is a valid field that does not have the effect that its author probably expects.
+// Finding is a warning about a manifest field that is valid, but does not have the effect that its author probably expects.
 type Finding struct {
 	// Field is the path of the field, such as spec.principals[0].authid.
 	Field string
@@ -92,7 +92,8 @@ func rolesUsingAuthID(realm *v1alpha1.WampRealmSpec) (names []string) {
 var braces = regexp.MustCompile(`\{[^{}]*\}`)
 
 // Notes finds placeholders such as {authid} in a WampRealm, WampProcedure or WampService that are misspelled, or are in a
-// field where they are not expanded. For a realm, it also returns the Warnings that are Uncertain.
+// field where they are not expanded. For a realm, it also returns the warnings that apply only if a token's roleClaim
+// selects a role that uses {authid}.
 func Notes(object any) (found []Finding) {
 	outside := func(field, uri string) {
 		if word := braces.FindString(uri); word != "" {

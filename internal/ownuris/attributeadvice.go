@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// attributeWarnings is the part of Warnings about {attribute:NAME}.
+// attributeWarnings finds the settings of a realm with which {attribute:NAME} in a permission grants a client nothing, or
+// lets different clients share URIs.
 func attributeWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 	declared := DeclaredAttributes(realm)
 	byRole := map[string]string{}

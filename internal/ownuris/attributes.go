@@ -9,7 +9,7 @@ import (
 
 const attributePrefix = "{attribute:"
 
-// Attributes are the verified attributes of a client.
+// Attributes provides the facts about a client, such as its tenant, that the router has verified at log-in.
 type Attributes interface {
 	// Get returns the value of an attribute, or "".
 	Get(name string) string

@@ -40,8 +40,8 @@ func ForSnapshot(declared []v1alpha1.Role) (roles []v1alpha1.Role, annotations m
 	return roles, annotations, nil
 }
 
-// reduce returns a copy of roles without the permissions for which unknown returns true. It returns nil if there are no such
-// permissions.
+// rolesWithoutUnsupported returns a copy of roles without the permissions that an older router does not support, which the
+// function unknown identifies. It returns nil if there are no such permissions.
 func reduce(roles []v1alpha1.Role, unknown func(v1alpha1.Permission) bool) []v1alpha1.Role {
 	var reduced []v1alpha1.Role
 	for i := range roles {
@@ -56,7 +56,8 @@ func reduce(roles []v1alpha1.Role, unknown func(v1alpha1.Permission) bool) []v1a
 	return reduced
 }
 
-// without removes the permissions for which unknown returns true from role. The result never allows more than role does.
+// roleWithoutUnsupported returns role without the permissions that an older router does not support, which the function
+// unknown identifies. The result never allows more than role does.
 //
 // Older routers read a placeholder as literal text, so they cannot enforce such a permission. But it may restrict a broader
 // pattern, or keep the authorizer from being asked. So each pattern that may overlap it keeps only the actions that both
@@ -88,8 +89,8 @@ func restrict(p *v1alpha1.Permission, allowed []v1alpha1.Action) {
 	}
 }
 
-// mayOverride reports whether own, a permission with a placeholder, may take precedence over other for some URI. An exact
-// permission is never overridden.
+// mayOverride reports whether the first permission, which has a placeholder such as {authid}, may take precedence over the
+// second for some URI. An exact permission is never overridden.
 func mayOverride(own, other v1alpha1.Permission) bool {
 	if other.Match != v1alpha1.PatternPrefix && other.Match != v1alpha1.PatternWildcard {
 		return false

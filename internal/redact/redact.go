@@ -48,7 +48,8 @@ var listEntry = regexp.MustCompile(`(([^,:]*://)?[^,:/?#@]*:[^:/?#@]*@)?[^,]*`)
 // mask the pieces.
 func Split(list string) []string { return listEntry.FindAllString(list, -1) }
 
-// Fields is [Split] for a list in which white space separates addresses too. It omits empty entries.
+// Fields splits a list of addresses at commas and white space, and omits empty entries. Like [Split], it does not split at a
+// comma inside a password.
 func Fields(list string) []string {
 	var addresses []string
 	for field := range strings.FieldsSeq(list) {

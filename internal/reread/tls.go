@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/bom"
 )
 
-// Certificate returns a function that reloads a certificate and its key at each call. It handles errors as Files does.
+// Certificate returns a function that reloads a certificate and its key at each call. If a reload fails, that function logs
+// the error once and returns the previous certificate.
 func Certificate(certFile, keyFile string) (func() *tls.Certificate, error) {
 	return Files(func() (*tls.Certificate, error) {
 		certificate, err := readPEM(certFile)
@@ -33,8 +34,9 @@ func readPEM(file string) ([]byte, error) {
 	return []byte(bom.Trim(string(text))), err
 }
 
-// sources maps a weak pointer to each CertPool that Authorities has returned to its source. tls.Config has no callback for a
-// client's root CAs, and programs clone it or pass it on, so the pool is the only key by which Current can find the file.
+// caFileByPool maps a weak pointer to each CertPool that Authorities has returned to the CA file from which it was loaded.
+// tls.Config has no callback for a client's root CAs, and programs clone it or pass it on, so the pool is the only key by
+// which the function Current can find the file.
 var sources sync.Map
 
 // source reloads the CA file from which a CertPool was created.

@@ -54,7 +54,7 @@ var (
 	byKind = map[string]*Schema{}
 )
 
-// Register sets the folder of the CRDs. It is called once, when the program starts.
+// Register sets the file system from which the CRD files are read. It is called once, when the program starts.
 func Register(folder fs.FS) { files = folder }
 
 // Of returns the schema of one of the operator's kinds, such as WampRealm. It panics for any other kind. The result must not

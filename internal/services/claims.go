@@ -133,8 +133,8 @@ func checkRefinement(service *v1alpha1.WampService, procedure *v1alpha1.WampProc
 	return nil
 }
 
-// differingFailover returns the first field that a procedure sets to another value than its service, or "".
-// maxAttempts is a limit, and may differ.
+// differingFailover returns the name of the first failover setting in which a WampProcedure contradicts its WampService, or
+// "". It ignores maxAttempts, which a procedure may override.
 func differingFailover(procedure, service *v1alpha1.Failover) string {
 	// unset is the value that the field has in a WampProcedure that omits it.
 	differs := func(have, want *metav1.Duration, unset time.Duration) bool {

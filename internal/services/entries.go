@@ -18,7 +18,7 @@ type entry struct {
 // entries indexes the spec.procedures of all services in one realm.
 type entries struct{ uriIndex[entry] }
 
-// add adds the entries of a service.
+// add indexes each element of the service's spec.procedures.
 func (e *entries) add(service *v1alpha1.WampService) {
 	for i := range service.Spec.Procedures {
 		added := &service.Spec.Procedures[i]
@@ -38,7 +38,8 @@ func (e entry) specificity() int {
 	return len(e.URI) + 1
 }
 
-// selecting returns the entries that select a registration, from general to specific.
+// selecting returns the elements of spec.procedures that cover the registration with this match policy and URI, from general
+// to specific.
 func (e *entries) selecting(match v1alpha1.MatchPolicy, uri string) (found []entry) {
 	if e == nil {
 		return nil
@@ -81,7 +82,7 @@ func wildcardsOverlap(a, b string) bool {
 	}
 }
 
-// Overlap reports whether some registration is selected by both entries.
+// Overlap reports whether two elements of spec.procedures could both cover the same registration.
 func Overlap(a, b *v1alpha1.ServiceProcedure) bool {
 	switch {
 	case a.Match == v1alpha1.MatchWildcard && b.Match == v1alpha1.MatchWildcard:
@@ -94,7 +95,8 @@ func Overlap(a, b *v1alpha1.ServiceProcedure) bool {
 	return Selects(a, b.Match, b.URI) || Selects(b, a.Match, a.URI)
 }
 
-// overlapping returns an entry that selects some of the same registrations as other, if there is one.
+// overlapping returns an indexed element of spec.procedures that could cover the same registration as the argument. ok is
+// false if there is none.
 func (e *entries) overlapping(other *v1alpha1.ServiceProcedure) (found entry, ok bool) {
 	if e == nil {
 		return entry{}, false

@@ -24,8 +24,8 @@ type Index struct {
 	procedures map[procedureKey]*v1alpha1.WampProcedure
 }
 
-// NewIndex returns the index of the services and procedures of a WampCluster with the given partition policy. They
-// must be free of conflicts; see [Claims].
+// NewIndex returns the index of the services and procedures of a WampCluster with the given partition policy. They must be
+// free of conflicts; see [ConflictChecker].
 func NewIndex(services []*v1alpha1.WampService, procedures []*v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) *Index {
 	index := &Index{
 		policy:     policy,
@@ -112,8 +112,8 @@ func override(spec *v1alpha1.WampProcedureSpec, entry *v1alpha1.ServiceProcedure
 	spec.OutlierDetection = cmp.Or(entry.OutlierDetection, spec.OutlierDetection)
 }
 
-// mergeQueues returns base with the fields that over sets, so that a procedure with its own timeout keeps the fairness
-// of its service. Both may be nil.
+// mergeQueues returns the queue settings in base, overridden by the fields that are set in the first argument. So a
+// procedure with its own queue timeout keeps the fairness setting of its service. Both arguments may be nil.
 func mergeQueues(over, base *v1alpha1.CallQueue) *v1alpha1.CallQueue {
 	if over == nil || base == nil {
 		return cmp.Or(over, base)
@@ -125,8 +125,8 @@ func mergeQueues(over, base *v1alpha1.CallQueue) *v1alpha1.CallQueue {
 	}
 }
 
-// refine overrides a service's settings in spec with those of the WampProcedure by. The API server fills in defaults, so a
-// field with its default value is treated as unset.
+// applyProcedureSpec overrides a service's settings in spec with those of a WampProcedure. The API server fills in defaults,
+// so a field with its default value is treated as unset.
 func refine(spec, by *v1alpha1.WampProcedureSpec) {
 	spec.Idempotent = spec.Idempotent || by.Idempotent
 	spec.DuringHandover = cmp.Or(by.DuringHandover, spec.DuringHandover)

@@ -27,21 +27,22 @@ const (
 type Instance struct {
 	// ID is a number that the user of this package assigns. It breaks ties between otherwise equal instances.
 	ID int
-	// Stamp is the sequence number of the instance's current registration. Position is the Stamp of its first registration,
-	// and sets its position in the order of succession. The instance keeps it when it reconnects.
+	// Stamp is the sequence number of the instance's current registration. Position is that of its first registration, and
+	// decides which of several equal instances becomes active. The instance keeps its Position when it reconnects.
 	Stamp, Position uint64
 	Health          Health
 	// Incomplete is true if another, at least equally healthy instance has registered more of the required procedures. The
 	// procedures that the manifest lists are compared first, then those that the latest active instance served.
 	Incomplete bool
-	// Listed is how many of the manifest's required procedures the instance has registered, and Served how many of the
-	// latest active instance's. They rank incomplete instances, and may be 0 for all instances.
+	// ManifestProcedures is how many of the manifest's required procedures the instance has registered, and
+	// PredecessorProcedures how many of the latest active instance's. They rank the instances that lack some procedures, and
+	// may be 0 for all instances.
 	Listed, Served int
 	// Supersedes is true if this standby should replace the active instance now, because of the procedures that it has
 	// registered.
 	Supersedes bool
-	// Rank is higher for an instance that failover.prefer favors more. Settled is true once failover.failbackAfter has
-	// passed for the instance.
+	// Rank is higher for an instance that failover.prefer favors more. FailbackDelayPassed is true once
+	// failover.failbackAfter has passed for the instance.
 	Rank    int
 	Settled bool
 	// Requested is true if a switchover to this instance has been requested.
@@ -59,24 +60,24 @@ type Active struct {
 	// Forced is true if a switchover chose the instance although it lacked procedures. A more complete instance then
 	// replaces it only if it joined after the switchover.
 	Forced bool
-	// Horizon is the largest Position that existed when the instance became active. Instances with a larger Position joined
-	// afterwards.
+	// MaxPositionAtActivation is the highest registration sequence number (Position) of any instance at the time when this
+	// one became active. Instances with a higher number joined afterwards.
 	Horizon uint64
 }
 
 // Reason is why a standby becomes active.
 type Reason uint8
 
-// The values of Reason.
+// The reasons for which a standby replaces the active instance.
 const (
 	Stay         Reason = iota // no standby becomes active
 	Vacant                     // no instance is active, or the active one has left
 	Requested                  // a switchover names the standby
 	Drained                    // the active instance is drained
 	Healthier                  // the standby has better health
-	MoreComplete               // the standby's procedures justify a change; see Instance.Supersedes
-	Preferred                  // the standby has a higher rank
-	Newer                      // the policy is last, and the standby has registered later
+	MoreComplete               // the standby has a better set of procedures than the active instance
+	Preferred                  // failover.prefer favors the standby
+	Newer                      // the policy is "last", and the standby has registered later
 )
 
 // Compare orders instances by health, completeness, rank and then Position. The instance that sorts first should be active.
@@ -100,7 +101,7 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// Choose returns the standby that should become active and the reason, or Stay. active is nil if no instance is active.
+// Choose returns the standby that should become active and the reason, or NoChange. active is nil if no instance is active.
 // standbys must not include instances that are drained or have left.
 func Choose(active *Active, standbys iter.Seq[Instance], last bool) (Instance, Reason) {
 	var best Instance
@@ -118,7 +119,7 @@ func Choose(active *Active, standbys iter.Seq[Instance], last bool) (Instance, R
 	return best, reason
 }
 
-// yieldsTo returns the reason why standby may replace the active instance a, or Stay. a may be nil.
+// replacementReason returns the reason why standby may replace the active instance a, or NoChange. a may be nil.
 func (a *Active) yieldsTo(standby Instance, last bool) Reason {
 	switch {
 	case a == nil:
@@ -145,16 +146,16 @@ func (a *Active) yieldsTo(standby Instance, last bool) Reason {
 	return Stay
 }
 
-// NeedsAllProcedures reports whether a change for this reason must not happen while [Missing] finds a procedure that the
-// standby lacks. The other changes happen regardless, because a user has ordered them or because they restore more important
-// service.
+// NeedsAllProcedures reports whether a standby may become active for this reason only if it has registered all required
+// procedures (see [Missing]). The other changes happen regardless, because a user has ordered them, or because restoring
+// service matters more.
 func (r Reason) NeedsAllProcedures() bool {
 	return r == Requested || r == Healthier || r == Preferred || r == Newer
 }
 
-// Missing returns the wanted procedures that are neither registered nor optional, sorted and without duplicates. For a
-// successor, wanted holds its predecessor's procedures. For a new pod, it also holds those that the manifest lists. optional
-// may be nil.
+// Missing returns the procedures in wanted that are neither registered nor optional, sorted and without duplicates. For an
+// instance that is to replace another, wanted holds the procedures of the replaced instance. For a new pod, it also holds
+// those that the manifest lists. optional may be nil.
 func Missing[P any](wanted iter.Seq[P], registered, optional func(P) bool, compare func(a, b P) int) []P {
 	var missing []P
 	for procedure := range wanted {
@@ -172,8 +173,8 @@ type Difference struct {
 	Gained, Lost int
 }
 
-// Differ counts how many of procedures a switch between two instances would gain and lose. from and to report whether the
-// old and the new instance have registered a procedure.
+// CountDifference counts how many of the given procedures a switch between two instances would gain and lose. The functions
+// from and to report whether the old and the new instance have registered a procedure.
 func Differ[P any](procedures []P, from, to func(P) bool) (d Difference) {
 	for _, procedure := range procedures {
 		had := from(procedure)

@@ -19,7 +19,7 @@ import (
 // Variable is the environment variable that names the proxy of clients and commands.
 const Variable = "WAMP_PROXY"
 
-// errInvalid does not quote the value, which may have a password.
+// errInvalid reports a malformed proxy URL. It does not quote the URL, which may contain a password.
 var errInvalid = errors.New("the proxy (" + Variable + ") is not a URL such as http://host:3128; percent-encode special characters of a password")
 
 // Parse returns the URL of a proxy, which has the form http://[user:password@]host[:port].
@@ -28,7 +28,7 @@ func Parse(text string) (*url.URL, error) {
 	if err != nil || u.Scheme != "http" || u.Hostname() == "" {
 		return nil, errInvalid
 	}
-	// An unescaped character of a password can end the host early.
+	// Refuse a path, query or fragment. It can be the rest of a password with an unescaped '/', '?' or '#'.
 	if u.RequestURI() != "/" || u.Fragment != "" {
 		return nil, errInvalid
 	}

@@ -2,8 +2,8 @@ package view
 
 import "sync"
 
-// AskAll calls ask for every router, with at most parallelism calls at a time. It returns the non-nil answers and the
-// errors, both keyed by the router's name.
+// QueryAll calls the function query for every router, with at most parallelism calls at a time. It returns the non-nil
+// answers and the errors, both keyed by the router's name.
 func AskAll[Router, T any](routers map[string]Router, parallelism int, ask func(Router) (*T, error)) (map[string]*T, map[string]error) {
 	answers := map[string]*T{}
 	failures := map[string]error{}

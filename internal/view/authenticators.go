@@ -32,7 +32,7 @@ type Authenticator struct {
 	LastAnswer time.Time
 }
 
-// Name identifies the procedure in Problem.Cause and Problems.Answering.
+// Name returns the text "URI in REALM", by which problem reports refer to the authenticator.
 func (a *Authenticator) Name() string { return a.URI + " in " + a.Realm }
 
 // IsAnswering reports whether the authenticator has recently answered anyone.

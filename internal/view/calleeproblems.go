@@ -61,8 +61,8 @@ func NeedsNoCallee(spec *v1alpha1.WampProcedureSpec) bool {
 func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster) []Problem {
 	wanted := WantedCallees(spec)
 	if roster.Len() == 0 {
-		// Some autoscaled manifests use "standbys: 0" and a hold instead of scalesToZero. They must raise no problem; see
-		// Vacancy.
+		// Some manifests of autoscaled callees omit scalesToZero. They set "standbys: 0", and let calls wait for a callee
+		// with spec.hold. Having no callee must not be reported as a problem for them; see MissingCallee.
 		if NeedsNoCallee(spec) || holdsWithoutStandbys(spec) {
 			return nil
 		}
@@ -98,7 +98,8 @@ func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *R
 		if fit <= 1 {
 			problem.Summary = "no standby"
 		}
-		// Append to the summary, because scripts look for "no standby" in pools too.
+		// Append to the summary instead of replacing it, because users' scripts look for "no standby" even if the callees
+		// share the calls.
 		if fit == 1 && !spec.Invoke.HasActiveCallee() {
 			problem.Summary += " (only one worker)"
 		}

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// minAffectedCalls is the minimum number of affected calls for which a problem is reported.
+	// minAffectedCalls is how many calls must be affected, for example by failing or being slow, before a problem is
+	// reported.
 	minAffectedCalls = 5
 	// failingShare is the fraction of calls that may fail before a problem is reported. lateShare is the same for calls that
 	// exceed latencyTarget.
@@ -74,8 +75,8 @@ func (c *CallCounts) plus(other *CallCounts) *CallCounts {
 	}
 }
 
-// SetExamples sets Failing, Missing, LastFailed and LastUnserved from groups. It omits the URIs of groups that ended more
-// than exampleWindow before the latest one.
+// SetExamples fills in example URIs of the calls that failed or found no callee, and the time of the latest call of each
+// kind. It omits the URIs of groups that ended more than exampleWindow before the latest group.
 func (c *CallCounts) SetExamples(groups []CallGroup) {
 	for i := range groups {
 		if groups[i].Cause == CauseNoCallee {
@@ -95,7 +96,7 @@ func (c *CallCounts) SetExamples(groups []CallGroup) {
 	}
 }
 
-// firstURIs returns the alphabetically first three distinct URIs of uris and more.
+// firstURIs merges two lists of URIs, and returns the first three distinct ones in alphabetical order.
 func firstURIs(uris []string, more ...string) []string {
 	const most = 3
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(uris, more))))

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// StreamIdleTimeout is how long a stream may be without data. A router sends an empty line every 5 s.
+	// StreamIdleTimeout is how long a streamed response from a router's admin port may deliver no data before it is closed.
+	// A router sends an empty line every 5 s.
 	StreamIdleTimeout = 12 * time.Second
 	// maxResponseBytes limits the size of a response. It is large because routers before 0.6.0 list all procedures in one.
 	maxResponseBytes = 256 << 20
@@ -26,9 +27,10 @@ var errSilent = fmt.Errorf("no data from the router for %.0f s", StreamIdleTimeo
 // Port sends a GET request to one router's admin port. path may include a query.
 type Port func(ctx context.Context, path string) (*http.Response, error)
 
-// PortAt returns a Port that appends paths to the URL base. It sends token as a bearer token, unless token is empty.
+// NewAdminClient returns an AdminClient that appends paths to the URL base. It sends token as a bearer token, unless token
+// is empty.
 func PortAt(client *http.Client, base, token string) Port {
-	token = strings.TrimSpace(token) // as routers do with their token file
+	token = strings.TrimSpace(token) // routers trim their token file too
 	return func(ctx context.Context, path string) (*http.Response, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, base+path, nil)
 		if err != nil {

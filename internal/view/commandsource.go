@@ -2,7 +2,8 @@ package view
 
 // CommandSource is optionally implemented by a ui.Source, so that the web UI can suggest shell commands for the cluster.
 type CommandSource interface {
-	// CommandLine returns the first words of the command line for verb, or nil if the user has no such command.
+	// CommandLine returns the first words of the shell command that runs the subcommand verb, such as "top". It returns nil
+	// if the user's command-line tool lacks that subcommand.
 	//
 	// For the verbs calls, events, rebalance, switchover and top, the words select the cluster. For drain, undrain and
 	// explain, the caller appends a resource and its namespace. For describe, it appends the name of a router.

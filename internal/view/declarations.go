@@ -17,7 +17,7 @@ type Declarations struct {
 	Services   []v1alpha1.WampService   `json:"services,omitempty"`
 }
 
-// AddProcedure adds a procedure without its HTTP service, whose URL and headers may be secret.
+// AddProcedure adds a copy of p without spec.http, whose URL and headers may be secret.
 func (d *Declarations) AddProcedure(p *v1alpha1.WampProcedure) {
 	spec := p.Spec
 	spec.HTTP = nil

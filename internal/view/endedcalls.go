@@ -20,7 +20,7 @@ const (
 	CauseRuntimeError Cause = "RuntimeError"
 	// CauseTimedOut is a call that was not answered within its timeout.
 	CauseTimedOut Cause = "TimedOut"
-	// CauseGivenUp is a call that its caller canceled or left after GivenUpAfter.
+	// CauseGivenUp is a call whose caller canceled it or disconnected, after waiting for at least GivenUpAfter.
 	CauseGivenUp Cause = "GivenUp"
 	// CauseLost is a call whose callee, or the callee's router, was lost.
 	CauseLost Cause = "Lost"
@@ -36,13 +36,14 @@ const (
 	CauseUnknownURI Cause = "UnknownURI"
 )
 
-// The causes of entries that are not failed calls.
+// The causes of entries that are listed with the failed calls, but are not counted as failed calls.
 const (
 	// CauseApplicationError is a call that the callee answered with an error URI of its own.
 	CauseApplicationError Cause = "ApplicationError"
-	// CauseSlow is a call whose result took longer than latencyTarget, or than SlowAfter without one.
+	// CauseSlow is a call whose result took longer than the procedure's latencyTarget, or than SlowAfter if no target is
+	// set.
 	CauseSlow Cause = "Slow"
-	// CauseLoginFailed is a refused log-in. Its group has no URI, and Role is the authentication method.
+	// CauseLoginFailed is a refused log-in. Its CallGroup has no URI, and its field Role holds the authentication method.
 	CauseLoginFailed Cause = "LoginFailed"
 	// CauseHandoverDelayed is a call that delayed a planned change of the active instance, or a stream that such a handover
 	// ended. The callee's router records it. In its CallGroup, URI is the registration's URI, Caller names the callee, and
@@ -55,7 +56,7 @@ const (
 	SlowAfter = time.Second
 	// GivenUpAfter is how long a caller must have waited for a canceled call to count as failed.
 	GivenUpAfter = 2 * time.Second
-	// CallsPerGroup is the maximum length of CallGroup.Latest.
+	// CallsPerGroup is how many of its most recent calls a CallGroup keeps as examples.
 	CallsPerGroup = 3
 )
 
@@ -77,14 +78,15 @@ func (c Cause) IsListed(failed, slow bool) bool {
 type EndedCalls struct {
 	// Groups holds the calls, grouped by CallKind and ordered by EndedCalls.Sort.
 	Groups []CallGroup `json:"groups"`
-	// Totals counts by cause since the router started, including the calls of groups that were dropped.
+	// Totals maps each cause to its number of calls since the router started, including calls that are no longer in Groups.
 	Totals map[Cause]uint64 `json:"totals"`
 	// Delays holds the groups with CauseHandoverDelayed in a router's response. They are separate because readers of 0.6.0
 	// treat any unknown cause as failed calls. MergeEndedCalls moves them back to Groups.
 	Delays []CallGroup `json:"delays,omitempty"`
 }
 
-// SeparateDelays moves the groups with CauseHandoverDelayed to Delays, and removes their total.
+// SeparateDelays moves the calls that delayed a handover from e.Groups to e.Delays, and removes them from e.Totals. Tools of
+// release 0.6.0 would otherwise count them as failed calls.
 func (e *EndedCalls) SeparateDelays() {
 	isDelay := func(g CallGroup) bool { return g.Cause == CauseHandoverDelayed }
 	for _, group := range e.Groups {
@@ -125,7 +127,7 @@ type CallGroup struct {
 	Attributes ownuris.Attributes `json:"-"`
 	// Detail is the router's reason for the latest refusal or denial.
 	Detail string `json:"detail,omitempty"`
-	// Latest has the last calls, the newest first.
+	// Latest holds the group's most recent calls, the newest first.
 	Latest []EndedCall `json:"latest"`
 }
 
@@ -146,7 +148,7 @@ type EndedCall struct {
 	TraceID       string  `json:"traceId,omitempty"`
 	// TimedOutWaiting is true if the call timed out while it was waiting for a callee.
 	TimedOutWaiting bool `json:"timedOutWaiting,omitempty"`
-	// Names identify the call in GET /v1/deliveries.
+	// LookupIDs holds the identifiers with which GET /v1/deliveries finds the callee that received this call.
 	Names []string `json:"names,omitempty"`
 }
 
@@ -173,7 +175,8 @@ func MergeEndedCalls(answers map[string]*EndedCalls) *EndedCalls {
 	return out
 }
 
-// leadingGroups is how many groups with the same cause and declaration Sort keeps at the front of the list.
+// leadingGroups is how many groups of failed calls with the same cause and the same WampService or WampProcedure stay at the
+// front of the sorted list. Further groups move to its end.
 const leadingGroups = 5
 
 // Sort orders the groups by their latest call, the newest first. If more than leadingGroups share a cause, realm and

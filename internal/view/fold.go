@@ -9,7 +9,7 @@ import (
 // Changes lists the procedures and services of a Report that one line of the state stream has changed.
 type Changes struct {
 	Procedures []ProcedureKey
-	// Services are WampService.IDs.
+	// Services holds the IDs of the changed WampServices.
 	Services []string
 }
 
@@ -41,8 +41,9 @@ func (r *Report) Fold(line *v1alpha1.RouterState) (changes Changes, applied bool
 	return changes, true
 }
 
-// foldEntries updates before with entries, or replaces it if complete is true, and returns the keys that changed. prepare
-// clears the fields that must not be compared, and returns the entry's key and whether the entry still exists.
+// applyEntries adds entries to the map before, or replaces its content if complete is true. It also returns the keys that
+// changed. The function prepare clears the fields that must not be compared, and returns an entry's key and whether the
+// entry still exists.
 func foldEntries[Key comparable, Entry any](before map[Key]Entry, entries []Entry, complete bool, prepare func(*Entry) (Key, bool)) (after map[Key]Entry, changed []Key) {
 	after = before
 	if complete || after == nil {

@@ -44,8 +44,8 @@ type JobProgress struct {
 	LastLoss time.Time `json:"lastLoss,omitzero"`
 }
 
-// MergeJobProgress returns one entry for each subject and topic, with the worst values reported. The result is sorted by
-// subject and topic.
+// MergeJobProgress combines the routers' reports on background jobs into one entry for each service and topic, with the
+// worst values reported. The result is sorted by service and topic.
 func MergeJobProgress(all []JobProgress) []JobProgress {
 	order := func(a, b JobProgress) int {
 		return cmp.Or(
@@ -93,8 +93,8 @@ func EvaluateJobProgress(readings []JobProgress, now time.Time) []Problem {
 	return found
 }
 
-// JobProgressNotices returns notices about jobs that are behind or may have missed events, except for the cases that
-// EvaluateJobProgress reports. The largest HistoryShare comes first.
+// JobProgressNotices returns notices about background jobs that are behind or may have missed events. It omits the cases
+// that EvaluateJobProgress reports as problems. The job whose backlog fills most of the event history comes first.
 func JobProgressNotices(readings []JobProgress, now time.Time) []Problem {
 	byShare := func(a, b JobProgress) int { return cmp.Compare(b.HistoryShare, a.HistoryShare) }
 	var found []Problem

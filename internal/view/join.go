@@ -6,7 +6,7 @@ import (
 )
 
 // sameCallWindow is the largest difference between the end times that the caller's and the callee's router may record for
-// one call. Matching by the call's name alone is not enough, since a restarted router reuses names.
+// one call. Matching by the call's identifier alone is not enough, since a restarted router reuses identifiers.
 const sameCallWindow = 30 * time.Second
 
 // DeliveriesQuery returns the query for GET /v1/deliveries that asks which callees received the latest calls in groups.

@@ -13,8 +13,8 @@ import (
 const CallsUnanswered Reason = "CallsUnanswered"
 
 const (
-	// KeptPlaceAge is how long a timed-out or canceled call must stay unanswered before KeptPlaces includes it. Healthy
-	// callees also answer a little late.
+	// MinAbandonedCallAge is how long a callee must leave a timed-out or canceled call unanswered before that is reported.
+	// Healthy callees also answer a little late.
 	KeptPlaceAge = 10 * time.Second
 	// maxKeptPlaceNotices is the maximum number of notices that KeptPlaceNotices returns.
 	maxKeptPlaceNotices = 10
@@ -25,7 +25,8 @@ const (
 type KeptPlaces struct {
 	Subject
 	Calls int `json:"calls"`
-	// OldestMillis is how long ago the oldest call ended. Instance and Session name its callee.
+	// OldestMillis is how long ago the oldest of these calls timed out or was canceled. Instance and Session identify its
+	// callee.
 	OldestMillis int64  `json:"oldestMillis"`
 	Instance     string `json:"instance,omitempty"`
 	Session      uint64 `json:"session"`
@@ -33,7 +34,7 @@ type KeptPlaces struct {
 	Unbounded bool `json:"unbounded,omitempty"`
 }
 
-// Add merges the calls in more, which must concern the same procedure, into k.
+// Add merges another report about the same procedure into k.
 func (k *KeptPlaces) Add(more KeptPlaces) {
 	k.Calls += more.Calls
 	k.Unbounded = k.Unbounded || more.Unbounded
@@ -44,8 +45,8 @@ func (k *KeptPlaces) Add(more KeptPlaces) {
 	}
 }
 
-// MergeKeptPlaces sums up the entries for each procedure. It returns at most MaxProblems entries, those with the most calls
-// first.
+// MergeAbandonedCalls sums up, for each procedure, the timed-out or canceled calls that callees have not answered yet. It
+// returns at most MaxProblems entries, those with the most calls first.
 func MergeKeptPlaces(parts []KeptPlaces) []KeptPlaces {
 	bySubject := map[Subject]KeptPlaces{}
 	for _, part := range parts {

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/linkhealth"
 )
 
-// The reasons of the notices about links.
+// The reasons of the notices about a connection between two routers that breaks or is slow.
 const (
 	LinkBreaks Reason = "LinkBreaks"
 	LinkSlow   Reason = "LinkSlow"
@@ -25,14 +25,15 @@ type UnhealthyLink struct {
 	Breaks  linkhealth.Breaks `json:"breaks,omitzero"`
 	// Losses[i] records how often Routers[i] was lost and restarted, as seen by the other router.
 	Losses [2]linkhealth.Breaks `json:"losses,omitzero"`
-	// SlowSince is zero unless the link is slow.
+	// SlowSince is when pings between the two routers became slow, or zero if they are not slow.
 	SlowSince time.Time `json:"slowSince,omitzero"`
 }
 
 // LinkEnds returns two router names in sorted order, for UnhealthyLink.Routers.
 func LinkEnds(a, b string) [2]string { return [2]string{min(a, b), max(a, b)} }
 
-// MergeLinks returns one entry for each pair of routers, those with the most breaks first.
+// MergeLinks combines the routers' reports of broken or slow links into one entry for each pair of routers. The links that
+// broke most often come first.
 func MergeLinks(parts []UnhealthyLink) []UnhealthyLink {
 	var all []UnhealthyLink
 	position := map[[2]string]int{}
@@ -99,8 +100,8 @@ func LinkNotices(links []UnhealthyLink, now time.Time) []Problem {
 	return slices.Concat(firstLinkNotices(restartNotices(links, now)), firstLinkNotices(broken), firstLinkNotices(slow))
 }
 
-// firstLinkNotices truncates all to six notices and mentions the number omitted. One faulty node would otherwise cause a
-// notice for each of its links.
+// firstLinkNotices keeps the first six notices about links between routers, and mentions the number omitted. One faulty node
+// would otherwise cause a notice for each of its links.
 func firstLinkNotices(all []Problem) []Problem {
 	const most = 6
 	if len(all) <= most {
@@ -110,7 +111,7 @@ func firstLinkNotices(all []Problem) []Problem {
 	return all[:most]
 }
 
-// DescribeBreaks returns a clause about the breaks of a link, for an incident.
+// DescribeBreaks returns a phrase for an incident's summary that says how often the link between two routers broke, and why.
 func DescribeBreaks(routers [2]string, breaks uint64, last linkhealth.Reason) string {
 	cause, _ := explainBreak(last)
 	return fmt.Sprintf("the link between %s and %s broke %s (last: %s)", routers[0], routers[1], pluralize(breaks, "time"), cause)

@@ -11,7 +11,8 @@ type Nearest struct {
 	distance int
 }
 
-// NewNearest starts a search for the URI closest to typed. The shorter typed is, the fewer typos are allowed.
+// NewSimilarURIFinder starts a search for the URI that is closest to a mistyped URI. The shorter that URI is, the fewer
+// typos are allowed.
 func NewNearest(typed string) *Nearest {
 	return &Nearest{typed: typed, distance: min(maxTypos, 1+len(typed)/6)}
 }

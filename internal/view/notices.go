@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// noticeFor is how long a CallGroup is shown as a notice after its last call.
+	// noticeDuration is how long the status keeps showing a notice about a group of failed calls after the last of them.
 	noticeFor = 5 * time.Minute
 	// noticesPerCause is the maximum number of notices with the same Cause.
 	noticesPerCause = 3

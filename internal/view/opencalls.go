@@ -2,7 +2,7 @@ package view
 
 import "time"
 
-// MaxOpenCalls is the maximum length of OpenCalls.Calls.
+// MaxOpenCalls is the maximum number of open calls in one response of GET /v1/calls.
 const MaxOpenCalls = 200
 
 // OpenCalls is the response of GET /v1/calls: the open calls of this router's callers, the oldest first. The parameter
@@ -23,7 +23,8 @@ type OpenCall struct {
 	// Caller is the caller's instance name, or else its authid.
 	Caller     string  `json:"caller"`
 	AgeSeconds float64 `json:"ageSeconds"`
-	// Here and Elsewhere identify the call in GET /v1/deliveries: Here at this router, and Elsewhere at any other.
+	// LocalID and RemoteID identify the call in a request for GET /v1/deliveries, which returns its callee. LocalID is valid
+	// at the caller's router, and RemoteID at any other router.
 	Here      string `json:"here"`
 	Elsewhere string `json:"elsewhere,omitempty"`
 }

@@ -29,7 +29,7 @@ type Overload struct {
 	RecentRefusals uint64 `json:"recentRefusals,omitempty"`
 	// RecentlyGivenUp is the number of calls that their callers have canceled or left in the last minute, before any result.
 	RecentlyGivenUp uint64 `json:"recentlyGivenUp,omitempty"`
-	// Remedy is advice for the user, from Capacity.Remedy.
+	// Remedy tells the user which settings to change to relieve the overload.
 	Remedy string `json:"remedy"`
 }
 
@@ -61,8 +61,8 @@ func (c Capacity) Remedy() string {
 	return text
 }
 
-// MergeOverloads returns one entry for each subject, with the calls of all routers. It returns at most MaxProblems, those
-// with the most calls first.
+// MergeOverloads sums up the routers' reports into one entry for each overloaded procedure. It returns at most MaxProblems
+// entries, those with the most calls first.
 func MergeOverloads(parts []Overload) []Overload {
 	var all []Overload
 	position := map[Subject]int{}

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Reason is the kind of a problem. It is a label of the metric, so the values do not change.
+// Reason is the kind of a problem. It is used as a Prometheus label, so the values must not change.
 type Reason string
 
 // The reasons for problems. Unless noted, they concern a procedure or service.
@@ -55,7 +55,8 @@ func (r Reason) AffectsCalls() bool {
 	return position >= 0 && position <= slices.Index(bySeverity, JobNotRunning)
 }
 
-// IsOfCallees reports whether a problem with this reason follows from the list of callees alone.
+// IsAboutCallees reports whether a problem with this reason, such as a missing standby, is detected from the list of callees
+// alone, without call statistics.
 func (r Reason) IsOfCallees() bool {
 	return slices.Contains([]Reason{NoCallee, NoUsableCallee, ProceduresMissing, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited}, r)
 }
@@ -91,12 +92,12 @@ type Problem struct {
 	Since time.Time `json:"since,omitzero"`
 	// Last is the time of the latest failure, for a problem that consists of failures.
 	Last time.Time `json:"last,omitzero"`
-	// Calls holds the counts for CallsUnserved, CallsFail and CallsSlow. It is nil for a CallsFail that EvaluateRejections
-	// returns.
+	// Calls holds the call counts if Reason is CallsUnserved, CallsFail or CallsSlow. It is nil if the problem is that one
+	// callee rejects most of its calls with standard WAMP errors.
 	Calls *CallCounts `json:"calls,omitempty"`
 }
 
-// Title returns the subject and the summary.
+// Title returns a one-line heading that names the affected service, procedure or realm, followed by p.Summary.
 func (p *Problem) Title() string {
 	switch {
 	case p.Service != "" && p.Match == v1alpha1.MatchPrefix:
@@ -111,7 +112,7 @@ func (p *Problem) Title() string {
 	return p.Summary
 }
 
-// MaxProblems is the maximum length of Problems.Problems.
+// MaxProblems is the maximum number of problems in one response of GET /v1/problems.
 const MaxProblems = 200
 
 // Problems is the response of GET /v1/problems.
@@ -120,13 +121,14 @@ type Problems struct {
 	Problems []Problem `json:"problems"`
 	// Omitted is the number of less severe problems beyond MaxProblems.
 	Omitted int `json:"omitted,omitempty"`
-	// Answering has the sorted names of the authenticators that have answered the router within AnsweringFor.
+	// ResponsiveAuthenticators holds the sorted names of the authenticators that have answered the router within
+	// RecentAnswerWindow.
 	Answering []string `json:"answering,omitempty"`
 	// Overloads lists the procedures whose callees are at their concurrency limit. It is separate from Problems, because any
 	// entry there fails `status --check` in every release.
 	Overloads []Overload `json:"overloads,omitempty"`
-	// KeptPlaces lists the ended calls that still use up the callees' concurrency. It is separate from Problems so that it
-	// does not fail `status --check`.
+	// AbandonedCalls lists the timed-out or canceled calls that still count towards a callee's concurrency limit. It is
+	// separate from Problems so that it does not fail `status --check`.
 	KeptPlaces []KeptPlaces `json:"keptPlaces,omitempty"`
 	// Vacancies lists the services and procedures with "standbys: 0" that have no callee. It is separate from Problems so
 	// that it does not fail `status --check`.

@@ -26,13 +26,13 @@ func ProcedureKeyOf(p *v1alpha1.WampProcedure) ProcedureKey {
 type Procedure struct {
 	Registration uint64
 	Invoke       v1alpha1.InvocationPolicy
-	// Callees is sorted by stamp, which is the order of registration.
+	// Callees is sorted in the order of registration.
 	Callees []v1alpha1.RouterCalleeState
-	// ActiveStamp is the Stamp of the active callee. Term grows with each change of the active callee, and ActiveChanges
-	// lists the recent changes. See v1alpha1.RouterProcedureState.
+	// ActiveStamp identifies the active callee by the sequence number of its registration (its Stamp). Term grows with each
+	// change of the active callee, and ActiveChanges lists the recent changes. See v1alpha1.RouterProcedureState.
 	ActiveStamp, Term uint64
 	ActiveChanges     []v1alpha1.RouterActiveChange
-	// Lease is the state of the active callee's lease.
+	// Lease is the state of the active callee's lease, which permits it to run the background job.
 	Lease v1alpha1.LeaseState
 }
 
@@ -54,7 +54,7 @@ func (p Procedure) Active() *v1alpha1.RouterCalleeState {
 	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return IsHealthy(&c) }))]
 }
 
-// Ejected returns how many callees are ejected.
+// Ejected returns how many callees the routers skip because they have failed several calls in a row.
 func (p Procedure) Ejected() (n int) {
 	for i := range p.Callees {
 		if p.Callees[i].EjectedUntil != 0 {

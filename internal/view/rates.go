@@ -26,7 +26,7 @@ func TallyOf(outcomes map[string]uint64) Tally {
 	return t
 }
 
-// Since returns the difference between t and the earlier tally before. If the counters were reset in between, it returns t.
+// Since returns the counts that were added since an earlier tally. If the counters were reset in between, it returns t.
 func (t Tally) Since(before Tally) Tally {
 	if before.Calls > t.Calls {
 		return t
@@ -37,7 +37,7 @@ func (t Tally) Since(before Tally) Tally {
 // Rates holds calls per second and errors per second. Calls includes the errors.
 type Rates struct{ Calls, Errors float64 }
 
-// Per divides the counts by seconds.
+// Rates converts the counts to calls and errors per second, for an interval of the given length.
 func (t Tally) Per(seconds float64) Rates {
 	return Rates{Calls: float64(t.Calls) / seconds, Errors: float64(t.Errors) / seconds}
 }
@@ -56,7 +56,7 @@ type Sample[T any] struct {
 // Window is a sliding window of samples for computing rates, the oldest first.
 type Window[T any] []Sample[T]
 
-// Add returns the window with value appended. It drops the old samples that are not needed to reach back for span.
+// Add returns the window with value appended. It keeps only as many old samples as are needed to cover the duration span.
 func (w Window[T]) Add(at time.Time, value T, span time.Duration) Window[T] {
 	for len(w) > 1 && at.Sub(w[1].At) >= span {
 		w = w[1:]

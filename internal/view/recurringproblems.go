@@ -14,7 +14,8 @@ const (
 	// RecentFor is how long a problem stays reported after the last denied call, unanswered log-in or refusal by a full
 	// router.
 	RecentFor = time.Minute
-	// JobAbsentAfter is how long a requested lease must have had no holder before the job is reported as not running.
+	// JobAbsentAfter is how long instances must have requested the lease for a background job, with none of them holding it,
+	// before the job is reported as not running.
 	JobAbsentAfter = 8 * time.Second
 	// MaxJobPause and MaxCrashPause are the longest gaps within one series of job failures or crashes. The client libraries
 	// restart a failed job after at most 30 s, and Kubernetes a crashed container after at most five minutes.
@@ -44,8 +45,8 @@ func (r *FailureSeries) Add(instance string, at time.Time, maxPause time.Duratio
 	r.pause = pause
 }
 
-// continues reports whether there have been minRepeats failures and the next may still be due. It assumes that the restart
-// backoff doubles each time.
+// isOngoing reports whether there have been at least minRepeats failures, and the last is so recent that another may follow
+// after the next restart. It assumes that the restart backoff doubles each time.
 func (r *FailureSeries) continues(now time.Time, maxPause time.Duration) bool {
 	return r.Count >= minRepeats && now.Sub(r.Last) <= min(2*r.pause+repeatMargin, maxPause)
 }
@@ -73,7 +74,8 @@ func EvaluateJobFailures(subject Subject, failures *FailureSeries, now time.Time
 	}}
 }
 
-// JobWithoutLease returns the problem for a service whose lease is requested but has no holder.
+// JobWithoutLease returns the problem that a service's background job runs nowhere, because no instance holds its lease. The
+// argument waiting names an instance that has requested the lease.
 func JobWithoutLease(subject Subject, waiting string, since time.Time) Problem {
 	return Problem{
 		Reason: JobNotRunning, Subject: subject, Summary: "the job runs nowhere", Since: since,
@@ -81,7 +83,8 @@ func JobWithoutLease(subject Subject, waiting string, since time.Time) Problem {
 	}
 }
 
-// JobRefused returns the problem of a job whose requests for a lease are all refused.
+// JobRefused returns the problem that a background job runs nowhere, because instance requests the lease for a procedure
+// (uri) that has no lease.
 func JobRefused(subject Subject, instance, uri string, since time.Time) Problem {
 	return Problem{
 		Reason: JobNotRunning, Subject: subject, Summary: "a job runs nowhere", Since: since,

@@ -50,27 +50,30 @@ func (c *RecentCount) Add(now time.Duration) {
 	c.current++
 }
 
-// Calls returns the count at the time of the last call.
+// Calls returns the number of calls in the current and the previous minute, as of the last Add.
 func (c *RecentCount) Calls() uint64 { return uint64(c.current) + uint64(c.previous) }
 
-// Rejections tracks a streak of calls of one procedure, most of which one callee has rejected (see IsRejection). The streak
-// ends when other calls have offset the rejected ones. The zero value is empty.
+// RejectionStreak detects that one callee keeps answering a procedure's calls with standard WAMP errors such as
+// wamp.error.invalid_argument. Each such rejection raises a counter by one, up to a cap, and each other call lowers it by
+// one. The streak ends when the counter reaches zero, or RejectionStreakTimeout after the last rejection. The zero value is
+// empty.
 type Rejections struct {
 	// Error is the error URI of the last rejected call.
 	Error       string
 	First, Last time.Time
 	count       uint64
-	// before is the callee's total of ended calls before the first rejection. calls is that total including the last
-	// rejection.
+	// totalBeforeStreak is how many calls the callee had ended before the first rejection. totalAtLastRejection is how many
+	// it had ended up to and including the last rejection.
 	before, calls uint64
-	// recentBefore is the callee's RecentCount just before the first rejection.
+	// recentCallsBeforeStreak is how many calls the callee had ended in the one to two minutes before the first rejection.
 	recentBefore uint64
-	// surplus is the margin of rejected calls over other calls as of the last rejection, at most maxSurplus.
+	// margin is by how many the rejected calls outnumbered the other calls at the last rejection, at most
+	// maxRejectionMargin.
 	surplus uint64
 }
 
-// Add records a rejected call. calls is the callee's total of ended calls, and recent is the value of its RecentCount. Both
-// include this call.
+// Add records a rejected call. The argument calls is the callee's total of ended calls, and recent is their number in the
+// current and the previous minute. Both include this call.
 func (r *Rejections) Add(errorURI string, calls, recent uint64, now time.Time) {
 	surplus := r.surplusAt(calls-1, now)
 	if surplus == 0 {

@@ -26,7 +26,7 @@ type RetainedLoss struct {
 	// Testaments is true if the dropped events were testaments.
 	Testaments bool   `json:"testaments,omitempty"`
 	Events     uint64 `json:"events"`
-	// Last, Topic and Cause describe the latest loss.
+	// Last, Topic and Cause say when the latest retained event was dropped, on which topic, and why.
 	Last  time.Time `json:"last"`
 	Topic string    `json:"topic"`
 	Cause string    `json:"cause"`
@@ -39,8 +39,9 @@ func (l *RetainedLoss) reason() Reason {
 	return RetainedEventsDropped
 }
 
-// MergeRetainedLosses returns one entry for each realm's events, followed by one for each realm's testaments. All routers
-// store the same events, so it uses the largest count instead of the sum.
+// MergeRetainedLosses combines the routers' counts of dropped retained events. It returns one entry for each realm's events,
+// followed by one for each realm's testaments. All routers store the same events, so it uses the largest count instead of
+// the sum.
 func MergeRetainedLosses(all []RetainedLoss) []RetainedLoss {
 	sorted := slices.SortedFunc(slices.Values(all), func(a, b RetainedLoss) int {
 		return cmp.Or(cmp.Compare(a.reason(), b.reason()), cmp.Compare(a.Realm, b.Realm), cmp.Compare(b.Events, a.Events), b.Last.Compare(a.Last))

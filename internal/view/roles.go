@@ -6,28 +6,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// The roles of an instance.
+// The roles that an instance can have in its service, as shown to users. They are unrelated to WAMP's authorization roles.
 const (
-	// RoleActive gets all calls.
+	// RoleActive is the instance that gets all calls of its service.
 	RoleActive = "active"
-	// RoleStandby can take over.
+	// RoleStandby is an instance that gets no calls, but can replace the active one.
 	RoleStandby = "standby"
-	// RoleServing shares the calls with others.
+	// RoleServing is one of several instances that share the calls of a service.
 	RoleServing = "serving"
 	// RoleDrained is taken out of service, by "percent: 0" in spec.traffic.
 	RoleDrained = "drained"
-	// RoleAway is reconnecting, and keeps its position in the order of succession meanwhile.
+	// RoleAway is an instance that is reconnecting. Meanwhile it keeps its position in the order in which instances become
+	// active.
 	RoleAway = "away"
 	// RoleUnreachable is on a host that does not respond.
 	RoleUnreachable = "unreachable"
-	// RoleEjected has failed several calls in a row.
+	// RoleEjected is an instance that routers skip, because it has failed several calls in a row.
 	RoleEjected = "ejected"
 	// RoleIncomplete would be a standby, but has not registered all procedures that the service currently serves.
 	RoleIncomplete = "incomplete"
 )
 
-// RoleOf returns an instance's role, such as RoleStandby. invoke is the service's policy, and active is the Stamp of its
-// active instance.
+// RoleOf returns an instance's role, such as RoleStandby. invoke is the service's invocation policy. active identifies the
+// active instance by the sequence number of its registration (its Stamp).
 func RoleOf(instance *v1alpha1.RouterInstanceState, invoke v1alpha1.InvocationPolicy, active uint64) string {
 	isActive := invoke.HasActiveCallee() && instance.Stamp == active
 	switch {
@@ -49,7 +50,7 @@ func RoleOf(instance *v1alpha1.RouterInstanceState, invoke v1alpha1.InvocationPo
 	return RoleStandby
 }
 
-// RoleOfCallee is RoleOf for the callee of one procedure.
+// RoleOfCallee returns the role of one procedure's callee, such as RoleStandby. The arguments are as for RoleOf.
 func RoleOfCallee(callee *v1alpha1.RouterCalleeState, invoke v1alpha1.InvocationPolicy, active uint64) string {
 	return RoleOf(&v1alpha1.RouterInstanceState{RouterCalleeState: *callee}, invoke, active)
 }

@@ -34,7 +34,8 @@ var Beginning = ProcedureKey{Match: v1alpha1.MatchExact}
 // State is one line of a router's response to GET /v1/state.
 type State struct {
 	v1alpha1.RouterState
-	// Totals is set if the request had a Selection and this line includes the router's own state.
+	// Totals holds the counts of procedures and registrations. It is set only if the request had a filter (a Selection) and
+	// this line includes the router's own state.
 	Totals *Totals `json:"totals,omitempty"`
 }
 
@@ -46,7 +47,7 @@ type Totals struct {
 	Registrations int `json:"registrations"`
 	// Matching is the number of undeclared procedures on this page and the following ones.
 	Matching int `json:"matching,omitempty"`
-	// Next is Selection.After for the next page, if there is one.
+	// Next is the cursor to pass as Selection.After to get the next page. It is nil on the last page.
 	Next *ProcedureKey `json:"next,omitempty"`
 }
 

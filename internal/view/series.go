@@ -32,7 +32,7 @@ type Series struct {
 	Recent []RecentCalls `json:"recent,omitempty"`
 }
 
-// RecentSteps is the number of SeriesStep intervals that Series.Recent covers.
+// RecentSteps is how many of the latest sampling intervals are summed up for the per-service statistics in Series.Recent.
 const RecentSteps = 2
 
 // Point holds the statistics of the calls that ended in one SeriesStep interval.

@@ -15,7 +15,7 @@ type Service struct {
 	Procedure
 	Realm     string
 	Exclusive bool
-	// Instances are in the order of Callees.
+	// Instances lists the service's instances in the order of registration, as the embedded Callees does.
 	Instances    []v1alpha1.RouterInstanceState
 	Omitted      int
 	Procedures   int
@@ -142,9 +142,9 @@ func OneService(id string, reports []Report) (Service, bool) {
 	return out, true
 }
 
-// ServiceState is like OneService, but returns the type that EvaluateService needs. If the instances share the calls, its
-// field Active still identifies the instance that may hold the lease. It returns the zero value for a service without
-// instances.
+// ServiceState merges the routers' reports of one service into a RouterServiceState, for EvaluateService. If the instances
+// share the calls, its field Active still identifies the instance that may run the background job. It returns the zero value
+// for a service without instances.
 func ServiceState(id string, reports []Report) v1alpha1.RouterServiceState {
 	service, found := OneService(id, reports)
 	if !found {

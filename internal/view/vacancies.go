@@ -22,13 +22,14 @@ type Vacancy struct {
 	Invoke v1alpha1.InvocationPolicy `json:"invoke"`
 }
 
-// IsProcedureVacant reports whether a declared procedure outside of services has "standbys: 0" and no callee, and does not
-// look autoscaled. See Vacancy.
+// ProcedureLacksOnlyCallee reports whether a declared procedure outside of services has "standbys: 0" and no callee, and
+// does not look autoscaled. See MissingCallee.
 func IsProcedureVacant(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) bool {
 	return len(state.Callees) == 0 && expectsOneCallee(spec)
 }
 
-// IsServiceVacant reports whether a service has "standbys: 0" and no instance, and does not look autoscaled. See Vacancy.
+// ServiceLacksOnlyInstance reports whether a service has "standbys: 0" and no instance, and does not look autoscaled. See
+// MissingCallee.
 func IsServiceVacant(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) bool {
 	spec := service.Spec.ProcedureSpec("")
 	startsCold := func(entry v1alpha1.ServiceProcedure) bool {
@@ -46,7 +47,8 @@ func holdsWithoutStandbys(spec *v1alpha1.WampProcedureSpec) bool {
 	return WantedCallees(spec) == 1 && spec.Hold != nil && spec.Hold.Duration > 0
 }
 
-// MergeVacancies returns one entry for each subject, sorted by subject. It returns at most MaxProblems.
+// MergeMissingCallees sorts the routers' reports of services and procedures without a callee, and removes duplicates. It
+// returns at most MaxProblems entries.
 func MergeVacancies(parts []Vacancy) []Vacancy {
 	all := slices.SortedStableFunc(slices.Values(parts), func(a, b Vacancy) int {
 		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))

@@ -47,8 +47,8 @@ func nameOfHost(name string) bool {
 	return true
 }
 
-// ParseAllowed reads an allowed origin. With below it stands for every name below its host, and not
-// for the host itself.
+// ParseAllowed parses an entry of allowedOrigins. The result subdomains is true for the form scheme://*.host, which matches
+// every subdomain of the host, but not the host itself.
 func ParseAllowed(text string) (o Origin, below, ok bool) {
 	scheme, host, below := strings.Cut(text, "://*.")
 	if below {
@@ -56,11 +56,11 @@ func ParseAllowed(text string) (o Origin, below, ok bool) {
 	}
 	o, ok = Parse(text)
 	_, err := netip.ParseAddr(o.Host)
-	return o, below, ok && (!below || err != nil) // nothing is below an address
+	return o, below, ok && (!below || err != nil) // an IP address has no subdomains
 }
 
-// The origins of pages from files: browsers send the first, and WebViews of Android, Cordova and
-// Electron the second. Sandboxed frames of any site send the first too.
+// The Origin headers of pages that are loaded from local files. Browsers send Null, and the WebViews of Android, Cordova and
+// Electron send File. Sandboxed frames of any site send Null too.
 const (
 	Null = "null"
 	File = "file://"

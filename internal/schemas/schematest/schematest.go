@@ -177,7 +177,8 @@ func set(parent any, path []string, along []*schemas.Schema, value any) any {
 	return list
 }
 
-// Minimal returns a value with only what a schema requires. It need not satisfy patterns and rules.
+// Minimal returns a value that contains only the fields that the schema requires. It may violate the schema's regular
+// expressions and CEL rules.
 func Minimal(s *schemas.Schema) any {
 	switch {
 	case len(s.Enum) > 0:

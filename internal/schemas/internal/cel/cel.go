@@ -13,7 +13,8 @@ import "slices"
 // Program is a compiled expression. It is safe for concurrent use.
 type Program struct{ root expression }
 
-// Holds reports whether the expression is true for a value of self. An error in the evaluation counts as false.
+// Holds reports whether the expression is true when the CEL variable self has the given value. It reports false if the
+// evaluation fails.
 func (p Program) Holds(self any) bool {
 	return p.root(&scope{name: "self", value: self}) == true
 }

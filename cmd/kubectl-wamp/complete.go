@@ -88,7 +88,8 @@ func (p *plugin) completeURIs(cmd *cobra.Command, args []string, word string) ([
 	return p.namesInCluster(cmd, args[0], word, func(procedures, _ []string) []string { return procedures })
 }
 
-// completeURIsAndServices is completeURIs with the names of the services too.
+// completeURIsAndServices completes the first argument with WampClusters, and the second with that cluster's procedure URIs
+// and service names.
 func (p *plugin) completeURIsAndServices(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(args) != 1 {
 		return p.completeClusters(cmd, args, word)

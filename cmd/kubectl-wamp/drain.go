@@ -61,7 +61,7 @@ func undrainCommand(p *plugin) *cobra.Command {
 	}
 }
 
-// trafficEdit returns the new spec.traffic of a declaration, and the line to print when it is stored.
+// trafficEdit returns the new spec.traffic of a WampProcedure or WampService, and the line to print once that is stored.
 type trafficEdit func(declaration) (v1alpha1.Traffic, string, error)
 
 // editTraffic applies edit to spec.traffic of the named resource. It retries on a conflict, so that no concurrent edit is
@@ -150,13 +150,13 @@ func drain(d declaration, pattern string, force bool) (v1alpha1.Traffic, string,
 // which remains is true. It returns "" if none would be lost. At least one instance must remain.
 func lostProcedures(service *v1alpha1.WampService, remains func(v1alpha1.CalleeStatus) bool) string {
 	remaining := slices.DeleteFunc(slices.Clone(service.Status.InstanceList), func(i v1alpha1.InstanceStatus) bool { return !remains(i.CalleeStatus) })
-	// The instance that lacks the fewest procedures takes over. If the active instance remains, its Lacks is 0.
+	// The instance that lacks the fewest procedures takes over. If the active instance remains, it lacks none.
 	best := slices.MinFunc(remaining, func(a, b v1alpha1.InstanceStatus) int { return cmp.Compare(a.Lacks, b.Lacks) })
 	lost := best.LackedProcedures.URIs()
 	unnamed := int(best.Lacks) - len(lost)
 	if !service.Spec.Invoke.HasActiveCallee() {
-		// In a pool, a procedure survives if any remaining instance serves it. The status may truncate an instance's list of
-		// lacked procedures, so only a complete list proves that.
+		// If the instances share the calls, a procedure survives if any remaining instance serves it. The status may
+		// truncate an instance's list of missing procedures, so only a complete list proves that.
 		lost = slices.DeleteFunc(lost, func(uri string) bool {
 			return slices.ContainsFunc(remaining, func(i v1alpha1.InstanceStatus) bool {
 				lacked := i.LackedProcedures.URIs()

@@ -160,7 +160,8 @@ func (s *kubeSession) followJob(cmd *cobra.Command, job *batchv1.Job) error {
 	return errors.New("the Job was interrupted and printed no result")
 }
 
-// relayNewLines passes the lines of text to relay, skipping the first seen lines. It returns the new number of lines seen.
+// relayNewLines passes the lines of the benchmark pod's log to relay. seen is the number of lines that were passed before,
+// which are skipped. It returns the new total.
 func relayNewLines(text io.Reader, relay *clientcmd.Relay, seen int) int {
 	lines := bufio.NewReader(text)
 	for n := 0; ; n++ {

@@ -93,7 +93,7 @@ type pageSource struct {
 
 	mu                 sync.Mutex
 	declarationsReadAt time.Time
-	incompleteReason   string // Cluster.IncompleteReason, cached with declared
+	incompleteReason   string // why the cached declarations may be incomplete, or ""
 	declared           []ui.Declaration
 	adminClients       map[string]adminClient // keyed by pod name
 }

@@ -92,8 +92,8 @@ router would misread it, such as a fraction in place of a whole number.`,
 	return cmd
 }
 
-// load reads the manifests at the paths in documents. Unless file is empty, it also checks that RouterConfiguration and
-// reads the manifests that it lists. It returns the manifests and all warnings.
+// load reads the manifests at the given paths. If file names a RouterConfiguration, load also checks it and reads the
+// manifests that it lists. It returns the manifests and all warnings.
 func load(file string, documents []string) (*config.Documents, []string, error) {
 	if file == "" {
 		docs, err := config.LoadDocuments(documents)

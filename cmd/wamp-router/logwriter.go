@@ -12,7 +12,8 @@ const (
 	// slow log consumer stall an operation that logs many lines.
 	logWait       = 50 * time.Millisecond
 	logWaitPeriod = time.Second
-	// fastWriteLimit is how long writing a line may take without counting towards logWait.
+	// fastWriteLimit is how long writing a log line may take without counting as time for which the log has blocked the
+	// router.
 	fastWriteLimit = time.Millisecond
 	// logBacklog is the maximum number of bytes queued for a slow log consumer. Further lines are dropped.
 	logBacklog = 4 << 20

@@ -43,8 +43,8 @@ func poolNotes(docs *config.Documents) (notes []string) {
 	return slices.Compact(notes)
 }
 
-// coldStartNote returns a note if spec.hold or spec.timeout would fail a call before a pool has scaled up from zero, or "".
-// Without scalesToZero, it checks only pools that want no standbys and have a hold above the default.
+// coldStartNote returns a note if spec.hold or spec.timeout would fail a call before an autoscaler has started the first
+// callee, or "". Without scalesToZero, it checks only procedures with "standbys: 0" and a spec.hold above the default.
 func coldStartNote(spec *v1alpha1.WampProcedureSpec) string {
 	holds := spec.Hold != nil && spec.Hold.Duration > 0
 	startsCold := view.NeedsNoCallee(spec) || holds && view.WantedCallees(spec) == 1 && spec.Hold.Duration > v1alpha1.DefaultServiceHold

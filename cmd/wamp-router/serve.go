@@ -77,8 +77,8 @@ func logWarnings(log *slog.Logger, file string, cfg *v1alpha1.RouterConfiguratio
 	}
 	warnings := exposureWarnings(cfg, docs)
 	peers, err := config.LoadPeers(config.PeersFile(file), func(string) {})
-	// Skip the comparison for routers with ordinals, such as the operator's. Scaling them changes the replica counts in the
-	// peers file and the WampCluster one after the other.
+	// Do not warn that the peers file and the WampCluster have different replica counts if the routers have ordinals, as the
+	// operator's do. Scaling such routers changes the two counts one after the other, so they differ for a while.
 	if err == nil && peers.NamePrefix == "" {
 		warnings = append(warnings, replicaCountWarnings(peers, docs)...)
 	}

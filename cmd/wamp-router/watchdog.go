@@ -48,7 +48,7 @@ func awaitBlock(ctx context.Context, sinceLastStep func() time.Duration, isIdle 
 		case <-time.After(watchdogInterval):
 		}
 		switch {
-		case sinceLastStep() < idle+watchdogInterval: // a new step has begun since idle was last reset
+		case sinceLastStep() < idle+watchdogInterval: // the cluster protocol has made progress
 			idle = 0
 		case isIdle():
 			idle += watchdogInterval

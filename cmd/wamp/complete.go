@@ -25,8 +25,8 @@ func (p *globalOptions) addCompletions(root *cobra.Command) {
 	}
 }
 
-// completeFromRouters returns a completion function that reads the routers' state and offers the names that finders extract
-// from it.
+// completeFromRouters returns a shell completion function that reads the routers' state, and offers the names that the given
+// functions extract from it.
 func (p *globalOptions) completeFromRouters(finders ...func(*routers.Cluster) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(cmd.Context(), clientcmd.CompletionTimeout)

@@ -22,8 +22,8 @@ import (
 type Lister func(ctx context.Context, cluster types.NamespacedName) []types.NamespacedName
 
 // Source returns an event source that enqueues only the affected objects of a kind when a snapshot is compiled, the routers'
-// state changes, or a namespace changes its owner. extra may be nil. It returns further objects to enqueue for a change of
-// the routers' state.
+// state changes, or a namespace changes its owner. The optional function extra returns further objects to enqueue for a
+// change of the routers' state.
 func (r *Resolver) Source(kind string, all Lister, extra func(context.Context, routerstate.Change) []types.NamespacedName) source.Source {
 	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		wake := func(names ...types.NamespacedName) {

@@ -18,7 +18,7 @@ const (
 // churn tracks the hashes of the routers' callee lists while they differ. Routers report at different moments, so during a
 // steady stream of registrations their hashes differ although their lists agree.
 type churn struct {
-	// hashes maps the member name of each serving router to the latest hash of its callee lists.
+	// hashes maps each serving router process, by its member name, to the latest hash of its callee lists.
 	hashes map[string]seenHash
 	// changing measures how long the callee lists of all routers have kept changing. A new router restarts it.
 	changing conditionTimer

@@ -27,7 +27,8 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	if m.compiled != nil && !m.dirty.Load() {
 		return nil
 	}
-	// A new generation of the WampCluster is not throttled, because this reconcile writes it to status.observedGeneration.
+	// Compile a new generation of the WampCluster without delay, because this reconcile writes it to
+	// status.observedGeneration.
 	if wait := m.throttle.wait(s.now); wait > 0 && m.generation == s.cluster.Generation {
 		s.requeueAfter(wait)
 		return nil
@@ -46,7 +47,8 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 		r.Watcher.Forget(s.name)
 	}
 	m.compiled, m.generation, m.routers = compiled, s.cluster.Generation, routers
-	// Do not throttle after a failed read of a Secret. The next reconcile would skip the read and appear to succeed.
+	// After a failed read of a Secret, do not delay the next compilation. Otherwise the next reconcile would skip the read
+	// and appear to succeed.
 	if len(s.failures) == failures {
 		m.throttle.done(s.now)
 	}

@@ -10,7 +10,7 @@ type conditionTimer struct {
 
 func (p *conditionTimer) reset() { p.since = time.Time{} }
 
-// hasLasted updates the timer p with holds, the current value of its condition. It reports whether the condition has been
+// hasLasted updates the timer p with the current value of its condition (holds). It reports whether the condition has been
 // true for at least d. If it has been true for less, hasLasted schedules a reconcile for when d is reached.
 func (s *scope) hasLasted(p *conditionTimer, holds bool, d time.Duration) bool {
 	if !holds {

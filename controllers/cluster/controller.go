@@ -132,8 +132,8 @@ type scope struct {
 	// reconcile.
 	decision decision
 	events   []pendingEvent
-	// redundant is the Redundant condition, or nil until assessPlacement has computed it. risk is the node or zone whose
-	// loss would take the majority of the routers, or nil.
+	// redundant is the Redundant condition, or nil until assessPlacement has computed it. placementRisk is the node or zone
+	// whose loss would take the majority of the routers, or nil.
 	redundant *conditions.State
 	risk      *placement.Risk
 }

@@ -47,9 +47,9 @@ func operatorMayBeCutOff(s *scope) bool {
 	return suspected && 2*silent > int(s.memory.routers)
 }
 
-// isLostToMostNodes reports whether the pod lost is unreachable from at least two nodes, and from more than half of all. It
-// counts the operator's node, and the nodes of the serving routers whose member lists lack the pod. An operator that is
-// itself cut off receives such reports only from its own node.
+// isUnreachableFromMostNodes reports whether the given router pod is unreachable from at least two nodes, and from more than
+// half of all. It counts the operator's node, and the nodes of the serving routers whose member lists lack the pod. An
+// operator that is itself cut off receives such reports only from its own node.
 func isLostToMostNodes(s *scope, lost *corev1.Pod) bool {
 	var all, witnesses []*corev1.Pod
 	for i := range s.pods {

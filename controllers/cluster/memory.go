@@ -73,9 +73,9 @@ type memory struct {
 	churn              churn
 	// refusedObjects maps "KIND NAME" to the API server's refusal of an optional object, such as the PodMonitor.
 	refusedObjects map[string]refusedObject
-	// These timers measure how long the serving routers have disagreed (disagreeing), two routers have been disconnected
-	// from each other (split), a starting router has waited for its peers (waiting), and all pods have been ready and up to
-	// date while a router needs another node (repairable).
+	// These timers measure how long the serving routers have disagreed (disagreementTimer), two routers have been
+	// disconnected from each other (partitionTimer), a starting router has waited for its peers (peerWaitTimer), and all
+	// pods have been ready and up to date while a router needs another node (readyToMoveTimer).
 	disagreeing, split, waiting, repairable conditionTimer
 	// failingSince is when reconciles began to fail. It is zero if the last reconcile succeeded.
 	failingSince time.Time

@@ -20,8 +20,8 @@ type observation struct {
 	cluster string
 	desired int32
 	pods    []podState
-	// outdated is the number of pods with an older template. unobserved is true if the StatefulSet controller has not
-	// processed the latest template yet, in which case outdated is not reliable.
+	// outdated is the number of pods with an older template. generationUnobserved is true if the StatefulSet controller has
+	// not processed the latest template yet, in which case that number is not reliable.
 	outdated   int
 	unobserved bool
 	// updated is the number of pods with the latest template. decision is the next step of the rolling update.
@@ -233,7 +233,8 @@ func (o observation) rolloutMessage() string {
 	return strings.TrimSpace(fmt.Sprintf("%d of %d routers remain to be replaced. %s", o.outdated, o.desired, why))
 }
 
-// podStates returns a podState for each pod that is not terminating. Pods created after firstReconcile are marked as fresh.
+// podStates returns a podState for each pod that is not terminating. firstReconcile is when this process first reconciled
+// the WampCluster, and serves to recognize pods that were created since.
 func podStates(pods []corev1.Pod, firstReconcile time.Time) (out []podState) {
 	for i := range pods {
 		pod := &pods[i]
@@ -273,7 +274,7 @@ func hasBecomeUnready(pod *corev1.Pod) bool {
 // CrashLoopBackOff, but has just terminated or is starting again.
 const crashLoopRestarts = 3
 
-// healthyRun is the length of a run after which the kubelet resets a container's back-off.
+// backoffResetUptime is how long a container must run before the kubelet resets its restart back-off.
 const healthyRun = 10 * time.Minute
 
 // crashesRepeatedly reports whether a container has restarted often, and its last run was short. The restart count alone is

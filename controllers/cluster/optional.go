@@ -20,7 +20,8 @@ const reasonObjectRefused = "ObjectRefused"
 // refusedObject is an object without which routers can run, and which the API server has refused.
 type refusedObject struct {
 	warning string
-	// The object is applied again at the time retry, or as soon as the WampCluster's generation differs from generation.
+	// retry is when the refused object is applied again. That happens sooner if the WampCluster's generation no longer
+	// equals the one stored here.
 	retry      time.Time
 	generation int64
 }

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// founderAfter is how long starting routers may wait for each other, with none serving, before the operator selects a
-	// founder: a router that starts the cluster alone. A majority of the routers starts without a founder after ten seconds.
+	// startAloneAfter is how long starting routers may wait for each other, with none serving, before the operator selects
+	// one router to start the cluster alone. A majority of the routers starts by itself after ten seconds.
 	founderAfter = 30 * time.Second
 	// founderAfterUnreachable is how long starting routers wait before the operator lets one of them start the cluster
 	// alone, if a running router is unreachable. It is longer than founderAfter, because that router may still serve clients

@@ -16,8 +16,8 @@ import (
 // phase is one step of a reconcile.
 type phase func(context.Context, *scope) error
 
-// runPhases runs each phase of a reconcile whose prerequisites have succeeded. For a paused WampCluster, it runs only the
-// phases that keep statuses up to date, and completeRestore.
+// runPhases runs each phase of a reconcile whose prerequisites have succeeded. For a paused WampCluster, it only keeps the
+// statuses up to date, and creates the routers' ConfigMap if a restore from a backup has omitted it.
 func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	run := r.phaseRunner(ctx, s)
 	if !run(r.readRouters) {
@@ -35,7 +35,8 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	gossipKey := run(r.ensureGossipSecret, writable)
 	adminToken := run(r.ensureAdminSecret, writable)
 	keysCopied := run(r.copyKeys, gossipKey, adminToken)
-	// Publish before watching the routers, so that the store has the snapshot before any router reports its hash.
+	// Publish the snapshot before watching the routers. Routers report only the hash of their snapshot, and the snapshot
+	// store must already be able to look that hash up.
 	published := run(r.publishSnapshot, writable, compiled)
 	tokenKnown := run(r.readAdminToken)
 	watched := run(r.watchRouters, tokenKnown)

@@ -30,7 +30,7 @@ const (
 )
 
 // assessPlacement computes the Redundant condition. If the loss of one node or zone would take the majority of the routers,
-// it also sets s.risk for repairPlacement.
+// it also sets s.placementRisk, so that a later phase can move a router.
 func (r *Reconciler) assessPlacement(ctx context.Context, s *scope) error {
 	replicas := int(resource.Replicas(s.cluster))
 	var placed []*corev1.Pod
@@ -105,8 +105,8 @@ func (r *Reconciler) assessSharedNode(ctx context.Context, s *scope, placed []*c
 	return nil
 }
 
-// reportRisk sets the Redundant condition to False with a description of s.risk. next is appended to the message, and says
-// what the operator or the user should do.
+// reportRisk sets the Redundant condition to False, with a description of the node or zone that has too many routers. The
+// text in next is appended to the message, and says what the operator or the user should do.
 func (s *scope) reportRisk(next string) {
 	reason := reasonMajorityOnOneNode
 	if s.risk.Level == placement.LevelZone {

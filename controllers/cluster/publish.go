@@ -160,8 +160,8 @@ func publishedParts(configMaps []*corev1.ConfigMap) (parts [][]byte) {
 	return parts
 }
 
-// removeForeignFiles deletes all keys except own from a snapshot's ConfigMap. Routers would load keys that someone else has
-// added, and server-side apply does not remove them.
+// removeForeignFiles deletes all keys from a snapshot's ConfigMap except the key that the operator writes (own). Routers
+// would load keys that someone else has added, and server-side apply does not remove them.
 func (r *Reconciler) removeForeignFiles(ctx context.Context, current *corev1.ConfigMap, own string) error {
 	data, binary := map[string]any{}, map[string]any{}
 	for name := range current.Data {

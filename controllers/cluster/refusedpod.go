@@ -63,7 +63,7 @@ func (r *Reconciler) checkMissingPods(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// newestMessage returns the message of the newest event, or "" if no event is later than after.
+// newestMessage returns the message of the newest event, or "" if no event is later than the given time.
 func newestMessage(events []corev1.Event, after time.Time) (message string) {
 	for i := range events {
 		e := &events[i]

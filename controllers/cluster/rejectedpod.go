@@ -21,7 +21,7 @@ type rejectedPod struct {
 
 func (p *rejectedPod) message() string { return "Pod " + p.name + ": " + p.problem }
 
-// checkRejectedPods records in s.memory.rejected whether a kubelet has refused to admit a pod of the latest template.
+// checkRejectedPods records in s.memory.rejectedPod whether a kubelet has refused to admit a pod of the latest template.
 func (r *Reconciler) checkRejectedPods(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil {

@@ -30,8 +30,8 @@ type capacityCheck struct {
 	obstacle placement.Obstacle
 }
 
-// planRepair decides whether to move a router off the crowded node or zone in s.risk, and explains the outcome in the
-// Redundant condition. It clears s.risk.Move if no router is to be moved.
+// planRepair decides whether to move a router off a node or zone that has too many, and explains the outcome in the
+// Redundant condition. It clears s.placementRisk.PodToEvict if no router is to be moved.
 func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
 	if s.risk.Move == nil {
 		s.reportRisk(s.risk.Obstacle)
@@ -50,9 +50,9 @@ func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
 	}
 }
 
-// repairObstacle returns why the replacement for the pod s.risk.Move could not run on a better node, or "" if it could. It
-// reuses a result younger than maxAge. An API error is returned as an obstacle, so that the reconcile continues and
-// publishes the snapshot.
+// repairObstacle returns why the router that is to be moved off a crowded node or zone could not run on a better node, or ""
+// if it could. It reuses a result younger than maxAge. An API error is returned as an obstacle, so that the reconcile
+// continues and publishes the snapshot.
 func (r *Reconciler) repairObstacle(ctx context.Context, s *scope, maxAge time.Duration) string {
 	last := &s.memory.repairCheck
 	targets := s.risk.Fingerprint()

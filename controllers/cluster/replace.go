@@ -164,7 +164,7 @@ func (r *Reconciler) recheckAfter(s *scope) time.Duration {
 	return max(settleDelay, capacityCheckInterval-r.Now().Sub(s.memory.rollout.capacity.at))
 }
 
-// replace evicts or deletes pod, after verifying with the API server that the cached StatefulSet set is up to date.
+// replace evicts or deletes pod, after verifying with the API server that the cached StatefulSet is up to date.
 func (r *Reconciler) replace(ctx context.Context, s *scope, set *appsv1.StatefulSet, pod *corev1.Pod) error {
 	// With an outdated template from the cache, a pod could be replaced needlessly.
 	live := &appsv1.StatefulSet{}
@@ -182,7 +182,7 @@ func (r *Reconciler) replace(ctx context.Context, s *scope, set *appsv1.Stateful
 	return err
 }
 
-// updateObstacle returns why the replacement for the pod router could not be created or scheduled. If the check itself
+// updateObstacle returns why the replacement for the given router pod could not be created or scheduled. If the check itself
 // fails, it returns no obstacle, so that the update continues.
 func (r *Reconciler) updateObstacle(ctx context.Context, s *scope, set *appsv1.StatefulSet, router *corev1.Pod) placement.Obstacle {
 	last := &s.memory.rollout.capacity
@@ -333,7 +333,7 @@ func isOutdated(set *appsv1.StatefulSet, pod *corev1.Pod) bool {
 	return set.Status.UpdateRevision != "" && pod.Labels[appsv1.StatefulSetRevisionLabel] != set.Status.UpdateRevision
 }
 
-// surplus reports whether pod would not be part of the StatefulSet with size replicas.
+// isBeyondReplicas reports whether pod would not be part of the StatefulSet if its spec.replicas were size.
 func surplus(s *scope, pod *corev1.Pod, size int32) bool {
 	number, own := ordinal(s, pod)
 	return !own || number >= int(size)

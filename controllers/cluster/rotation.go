@@ -70,8 +70,9 @@ func listRouters(late []keyReport) string {
 	return strings.Join(names, ", ")
 }
 
-// nextKeys computes the next step of a gossip key rotation. next is the new content of the Secret, and equals have if
-// nothing is to be written. If the step has to wait for routers, waits is a status message that names them.
+// nextKeys computes the next step of a gossip key rotation. It returns the new content of the Secret, which equals the
+// current content (have) if nothing is to be written. If the step has to wait for routers, it also returns a status message
+// that names them.
 //
 // A rotation has four steps: append the new key, move it to the front, remove the old key, and mark the request as done. A
 // key list is written only if it is compatible with the keys of every running router, so it does not matter when each router

@@ -24,7 +24,7 @@ import (
 // scaleState records the last scaling step between reconciles, because the cache may not show that step yet. "Cluster size"
 // means the number of routers among which a majority is counted.
 type scaleState struct {
-	// restored is true once size, published and memory.routers have been initialized from the StatefulSet and the published
+	// restored is true once this operator process has initialized the scaling state from the StatefulSet and the published
 	// snapshot.
 	restored bool
 	// size is the StatefulSet's spec.replicas as last applied.
@@ -48,8 +48,8 @@ type scaleState struct {
 // does not vote in its first second.
 const voteDelay = 2 * time.Second
 
-// planScaling sets s.step to the next scaling step: the StatefulSet's replicas, and the cluster size for the snapshot, from
-// which routers compute the majority.
+// planScaling sets s.scalingStep to the next scaling step: the StatefulSet's replicas, and the cluster size for the
+// snapshot, from which routers compute the majority.
 func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil {
@@ -141,7 +141,7 @@ func sizeOf(set *appsv1.StatefulSet) int32 {
 }
 
 // size returns the number of replicas to apply to the StatefulSet. It returns the previous number until the snapshot has
-// been compiled with s.step.Count, the number of routers among which a majority is counted.
+// been compiled with s.scalingStep.Count, the number of routers among which a majority is counted.
 func (s *scope) size() int32 {
 	if s.step.Count != 0 && int32(s.step.Count) != s.memory.routers {
 		return s.memory.scale.size

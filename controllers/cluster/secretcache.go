@@ -35,8 +35,8 @@ type cachedSecret struct {
 	keys    []string
 	version string
 	readAt  time.Time
-	// changes is the Secret's count in secretCache.changes before it was read. The entry is outdated once that count has
-	// grown.
+	// changes is how many changes the Secret's watch had reported before the Secret was read. The entry is outdated once the
+	// watch has reported more.
 	changes int
 	// stale is true if the values were restored from the published credentials at startup, or if the last read has failed.
 	stale bool
@@ -70,8 +70,9 @@ func (c *secretCache) changed(change secrets.Change) bool {
 	return true
 }
 
-// get returns the cache entry of a Secret, and reports whether it is up to date and has exactly the given keys. If it is
-// not, the caller reads the Secret again and stores changes in the new entry.
+// get returns the cache entry of a Secret, and reports whether it is up to date and has exactly the given keys. The last
+// result is the number of changes that the Secret's watch has reported. A caller that reads the Secret again stores that
+// number in the new entry.
 func (c *secretCache) get(name types.NamespacedName, keys []string) (cached cachedSecret, current bool, changes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -80,8 +81,8 @@ func (c *secretCache) get(name types.NamespacedName, keys []string) (cached cach
 	return last, known && !last.stale && last.changes == changes && slices.Equal(last.keys, keys), changes
 }
 
-// dropUnreadable removes the entries of Secrets whose read was forbidden earlier than before, and reports whether there were
-// any. Such reads must be retried, because no watch reports that the permission has been granted.
+// dropUnreadable removes the entries of Secrets whose read was forbidden before the given time, and reports whether there
+// were any. Such reads must be retried, because no watch reports that the permission has been granted.
 func (c *secretCache) dropUnreadable(before time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

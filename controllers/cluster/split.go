@@ -19,13 +19,13 @@ const (
 	refusedInMinority = "Routers in a minority get no new clients, and refuse registrations, roundrobin calls and calls of exclusive services and procedures."
 )
 
-// lacksMember reports whether the member list of the router name lacks the router other. Both must have reported their
+// lacksMember reports whether the first named router's member list lacks the second router. Both must have reported their
 // state.
 func lacksMember(view routerstate.View, name, other string) bool {
 	return !slices.Contains(view.Replicas[name].State.Members, other)
 }
 
-// routersWith returns the sorted names of the routers for which has is true.
+// routersWith returns the sorted names of the routers that satisfy the given predicate.
 func routersWith(view routerstate.View, has func(routerstate.Replica) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(view.Replicas)), func(name string) bool { return !has(view.Replicas[name]) })
 }

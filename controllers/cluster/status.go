@@ -227,7 +227,8 @@ func countByTemplate(s *scope, set *appsv1.StatefulSet) (updated int32, outdated
 	return updated, outdated
 }
 
-// afterGracePeriod returns the message disagreement once the routers have disagreed for gracePeriod, and "" until then.
+// afterGracePeriod returns the given status message about disagreeing routers once they have disagreed for gracePeriod, and
+// "" until then.
 func (s *scope) afterGracePeriod(disagreement string) string {
 	if !s.hasLasted(&s.memory.disagreeing, disagreement != "", gracePeriod) {
 		return ""

@@ -38,8 +38,8 @@ type volumeRefresh struct {
 // kubelet's periodic refresh, which takes a minute or two.
 const maxRefreshes = 6
 
-// next returns the annotation value that triggers another refresh of the volume, or "" if none is due. again is the delay
-// until the next check, or 0 for none, and after is the updated record.
+// next returns the pod annotation value that makes the kubelet refresh the volume again, or "" if no refresh is due. It also
+// returns the delay until the next check, or 0 for none, and the updated record.
 //
 // One refresh can miss, because the kubelet may see the pod's change before the ConfigMap's. So while the router is behind,
 // refreshes are repeated at intervals that double from 500 ms.

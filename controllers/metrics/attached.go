@@ -84,7 +84,7 @@ var lossCauses = []v1alpha1.ActiveCause{
 	v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned,
 }
 
-// takeovers counts the changes later than since in which an active callee was lost.
+// takeovers counts how often an active callee was lost after the given time.
 func takeovers(changes []v1alpha1.RouterActiveChange, since time.Time) (count int) {
 	for _, change := range changes {
 		if change.At > since.UnixMicro() && change.From != "" && slices.Contains(lossCauses, change.Cause) {

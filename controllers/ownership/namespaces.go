@@ -69,8 +69,8 @@ type claim struct {
 	// was last confirmed, or zero if never.
 	owner   string
 	checked time.Time
-	// renewed is the renewTime in another operator's Lease, and seen is the local time at which that value was first read.
-	// Expiry is measured from seen, so that clock skew between nodes does not matter.
+	// renewed is the renewTime in another operator's Lease, and renewalSeenAt is the local time at which that value was
+	// first read. Expiry is measured from the local time, so that clock skew between nodes does not matter.
 	renewed time.Time
 	seen    time.Time
 	// transferredAt is when this operator first saw that a user had transferred another operator's Lease to it.

@@ -57,7 +57,8 @@ func checkRouterFeatures(o observation) *conditions.State {
 	return nil
 }
 
-// skipsWait reports whether duringHandover is set to something other than its default, Wait.
+// isNonDefaultHandover reports whether duringHandover is set to something other than its default, Wait. A planned change of
+// the active instance then does not wait for open calls.
 func skipsWait(policy v1alpha1.HandoverPolicy) bool {
 	return policy != "" && policy != v1alpha1.HandoverWait
 }
@@ -73,8 +74,8 @@ func sharesTime(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampServiceS
 	return slices.ContainsFunc(queues, func(q *v1alpha1.CallQueue) bool { return q != nil && q.Share == v1alpha1.ShareTime })
 }
 
-// usedPoolFields returns the sorted names of the fields in spec and service that are set and require routers with
-// FeaturePools. service may be nil.
+// usedPoolFields returns the sorted names of the fields in spec and service that are set, and that only routers with the
+// feature v1alpha1.FeaturePools support. service may be nil.
 func usedPoolFields(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampServiceSpec) []string {
 	var used []string
 	add := func(queue *v1alpha1.CallQueue, reroute bool, outliers *v1alpha1.OutlierDetection) {

@@ -106,8 +106,9 @@ func statusEvents(o observation, next *v1alpha1.WampProcedureStatus) (all []cond
 	return append(all, activeEvents(&o.procedure.Status, o.live.ActiveChanges)...)
 }
 
-// ejectionEvent returns a Warning event if after has ejected callees and before has none, and otherwise nil. The note is
-// constant, so that repeated ejections are merged into one event with a count.
+// ejectionEvent returns a Warning event if the new status lists callees that routers skip after repeated failures, and the
+// old status lists none. Otherwise it returns nil. The note is constant, so that repeated ejections are merged into one
+// event with a count.
 func ejectionEvent(before, after *v1alpha1.WampProcedureStatus) *conditions.Event {
 	if before.EjectedCallees > 0 || after.EjectedCallees == 0 {
 		return nil

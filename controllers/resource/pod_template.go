@@ -111,8 +111,8 @@ func containerSecurity() *corev1ac.SecurityContextApplyConfiguration {
 		WithCapabilities(corev1ac.Capabilities().WithDrop("ALL"))
 }
 
-// overridden returns defaults with each top-level field replaced by the same field of given, if that is set. given may be
-// nil.
+// withOverrides returns defaults with each top-level field replaced by the same field of the second argument, if that field
+// is set. The second argument may be nil.
 func overridden[Configuration, Given any](defaults *Configuration, given *Given) *Configuration {
 	if given == nil {
 		return defaults

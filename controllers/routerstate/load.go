@@ -141,7 +141,8 @@ func (l *Loads) ServiceLoad(cluster types.NamespacedName, id string) (Load, <-ch
 	return sum, changed, err
 }
 
-// sum adds up the load that part returns for each connected router.
+// sum adds up the call counts of all connected routers. The function part extracts the relevant counts from one router's
+// stream.
 func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (Load, <-chan struct{}, error) {
 	c := l.cluster(cluster)
 	view := l.watcher.View(cluster)

@@ -100,7 +100,8 @@ type credentialName struct {
 	Namespace string `json:"namespace"`
 }
 
-// credentials returns the content of the credentials file: the salt, and only those Secret values that references lists.
+// credentials returns the content of the credentials file that routers read: the salt, and only the referenced Secret
+// values.
 func credentials(salt string, references map[types.NamespacedName][]string, secrets Secrets) []byte {
 	var out bytes.Buffer
 	out.WriteString("# Written by wamp-operator; changes are overwritten.\n" + saltPrefix + salt + "\n")

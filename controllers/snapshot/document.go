@@ -156,15 +156,15 @@ func newDocumentIndex(documents int) documentIndex {
 	return documentIndex{documents: make(map[ObjectKey]string, documents), references: map[ObjectKey][]reference{}, namespaces: map[string]string{}}
 }
 
-// addReferences records the Secret values that the object key refers to.
+// addReferences records the Secret values that the object with the given key refers to.
 func (w documentIndex) addReferences(key ObjectKey, refs []reference) {
 	if len(refs) > 0 {
 		w.references[key] = refs
 	}
 }
 
-// documentHash returns a hash of the document of the object key, combined with the digests in values of the Secret values
-// that it refers to. It returns "" if the snapshot lacks the object.
+// documentHash returns a hash that changes whenever an object's YAML document, or a Secret value that it refers to, changes.
+// The map values holds the digests of all Secret values. It returns "" if the snapshot has no object with the given key.
 func (w documentIndex) documentHash(values map[valueRef][sha256.Size]byte, key ObjectKey) string {
 	hash, refs := w.documents[key], w.references[key]
 	if hash == "" || len(refs) == 0 {

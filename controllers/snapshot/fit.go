@@ -55,9 +55,9 @@ func (s *Snapshot) fitSecrets() {
 	}, fits)
 }
 
-// refuseLargest removes objects from the snapshot until fits accepts the rest. It starts with the largest objects of the
-// namespace with the highest usage. Secrets and values that objects share are charged only once: size must return an
-// object's usage without the entries in counted, and add the object's entries to counted.
+// refuseLargest removes objects from the snapshot until the function fits returns true for the rest. It starts with the
+// largest objects of the namespace with the highest usage. Secrets and values that objects share are charged only once: the
+// function size must skip the values in the set that it is passed, and add the object's other values to that set.
 func (s *Snapshot) refuseLargest(unit string, limit int, size func(o *item, counted map[valueRef]bool) int, fits func(kept []*item) bool) {
 	alone := map[*item]int{}
 	var smallestFirst []*item
@@ -75,8 +75,8 @@ func (s *Snapshot) refuseLargest(unit string, limit int, size func(o *item, coun
 // data.
 const secretOverhead = 88
 
-// credentialBytes estimates how many bytes o adds to the credentials file. It skips the Secrets and values in counted, and
-// adds the others to counted.
+// credentialBytes estimates how many bytes the object o adds to the credentials file. The map counted holds the Secrets and
+// values that were already charged to other objects. These are skipped, and the others are added to the map.
 func credentialBytes(o *item, secrets Secrets, counted map[valueRef]bool) (size int) {
 	add := func(p valueRef, bytes int) {
 		if !counted[p] {
@@ -93,9 +93,9 @@ func credentialBytes(o *item, secrets Secrets, counted map[valueRef]bool) (size 
 	return size
 }
 
-// refuseUntilFits refuses candidates until fits accepts the remaining objects. Each time it refuses the last candidate of the namespace
-// with the highest usage. So a namespace can use the capacity that others leave, and loses nothing while another namespace
-// uses more.
+// refuseUntilFits removes candidates from the snapshot until the function fits returns true for the remaining objects. Each
+// time it removes the last candidate of the namespace with the highest usage. So a namespace can use the capacity that
+// others leave, and loses nothing while another namespace uses more.
 func (s *Snapshot) refuseUntilFits(unit string, limit int, candidates []*item, size func(*item) int, fits func(kept []*item) bool) {
 	used := map[string]int{}
 	level := map[*item]int{} // the namespace's cumulative usage up to and including each object
@@ -122,8 +122,8 @@ func (s *Snapshot) refuseUntilFits(unit string, limit int, candidates []*item, s
 	s.assemble()
 }
 
-// without removes refused from items. orphans are the procedures and services whose realm is among refused, and kept is the
-// rest.
+// without removes the refused objects from items. It splits the rest into the procedures and services whose realm was
+// refused (orphans), and all others (kept).
 func without(items, refused []*item) (kept, orphans []*item) {
 	gone, goneRealms := map[*item]bool{}, map[string]bool{}
 	for _, o := range refused {

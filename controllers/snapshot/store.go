@@ -127,9 +127,9 @@ func (st *Store) Recall(cluster types.NamespacedName, parts [][]byte, credential
 	}
 }
 
-// record adds next to the cluster's published snapshots. If both the parts and the credentials have changed, it also adds
-// the two mixtures of old and new. A kubelet may deliver one before the other, and the router then reports the mixture's
-// hash.
+// record adds a snapshot's files to the cluster's published snapshots. If both the ConfigMaps and the credentials Secret
+// have changed, it also adds the two mixtures of old and new. A kubelet may deliver one before the other, and the router
+// then reports the mixture's hash.
 func (st *Store) record(cluster types.NamespacedName, next files) {
 	st.mu.Lock()
 	defer st.mu.Unlock()

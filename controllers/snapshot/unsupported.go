@@ -43,7 +43,8 @@ var (
 	listIndex     = regexp.MustCompile(`\[\d+\]`)
 )
 
-// AppendUnsupported parses the refused fields and values from state.Error, and appends those that are not in known yet.
+// AppendUnsupported parses a router's snapshot error (state.Error) for the fields and values that the router does not
+// support. It appends them to the given list, without duplicates.
 func (st *Store) AppendUnsupported(known []Unsupported, cluster types.NamespacedName, state v1alpha1.RouterDocumentsState) []Unsupported {
 	st.mu.RLock()
 	defer st.mu.RUnlock()

@@ -12,8 +12,8 @@ const sourceVersion = "v0.13.0"
 // pseudoVersion matches the version that Go assigns to an untagged commit. The capture group is the commit hash.
 var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12}(?:\+dirty)?)$`)
 
-// Version returns the version of this program. It returns set, which comes from -ldflags "-X main.version=…", unless set is
-// empty. Otherwise it uses the main module's version from the build information, as recorded by go install.
+// Version returns the version of this program. It returns its argument, which comes from -ldflags "-X main.version=…",
+// unless that is empty. Otherwise it uses the main module's version from the build information, as recorded by go install.
 func Version(set string) string {
 	if set != "" {
 		return set

@@ -83,7 +83,7 @@ type Relay struct {
 	err   error
 }
 
-// NewRelay returns a Relay that writes to the output streams of cmd. output is the value of -o.
+// NewBenchRelay returns a BenchRelay that writes to the output streams of cmd. output is the value of -o.
 func NewRelay(cmd *cobra.Command, output string) *Relay {
 	return &Relay{p: printer{cmd: cmd, output: format(output)}}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// outcome is one worker's result or error in the JSON or YAML output of "call --all".
+// outcome is one callee's result or error in the JSON or YAML output of "call --all".
 type outcome struct {
 	Instance string `json:"instance"`
 	Session  uint64 `json:"session"`
@@ -27,7 +27,7 @@ type outcomeFailure struct {
 	NotExecuted bool `json:"not_executed"`
 }
 
-// callAll calls each worker of a pool, and prints the answers sorted by instance name.
+// callAll calls every callee of a procedure whose callees share the calls, and prints the answers sorted by instance name.
 func (t *commandEnv) callAll(cmd *cobra.Command, c *client.Client, procedure string, args []any) error {
 	// Use the call option Timeout, not a context deadline: the router then reports whether a worker that timed out had
 	// received the call.

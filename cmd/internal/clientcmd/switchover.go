@@ -16,7 +16,8 @@ import (
 
 const (
 	switchoverURI = "wamp.registration.switchover"
-	// longestSwitchover is the upper bound of failover.finishWithin.
+	// longestSwitchover is the longest time that the active callee can be given to finish its calls in a switchover: the
+	// upper bound of failover.finishWithin.
 	longestSwitchover = 5 * time.Minute
 )
 

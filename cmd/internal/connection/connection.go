@@ -98,7 +98,8 @@ func (p Target) WithDefaults(below Target) Target {
 	return p
 }
 
-// Config returns the client configuration for the target. It calls ask if a secret is needed and SecretFile is empty.
+// Config returns the client configuration for the target. If a secret is needed and SecretFile is empty, it calls the given
+// function to obtain the secret.
 func (p *Target) Config(ask func() (string, error)) (cfg client.Config, err error) {
 	cfg = client.Config{Realm: p.Realm, Addresses: p.urls()}
 	if p.Serialization != "" {
@@ -238,7 +239,7 @@ func (p *Target) Login(ask func() (string, error)) (*client.Login, error) {
 	return client.LoginFunc(func() (*client.Login, error) { return current(), nil })
 }
 
-// Secret returns the content of SecretFile, or the result of ask if SecretFile is empty.
+// Secret returns the content of SecretFile. If SecretFile is empty, it calls the given function to obtain the secret.
 func (p *Target) Secret(ask func() (string, error)) (string, error) {
 	if p.SecretFile != "" {
 		return readSecret(p.SecretFile)

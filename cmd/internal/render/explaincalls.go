@@ -37,8 +37,8 @@ func (s *CallSettings) String() string {
 	return text
 }
 
-// callSettings returns the settings of calls of the URIs in a realm, as the routers look them up. URIs with equal
-// settings share an entry.
+// callSettings returns the timeout, hold and retry settings that routers apply to calls of each of the given URIs in a
+// realm. URIs with equal settings are grouped into one entry.
 func callSettings(c *routers.Cluster, realm string, uris []string) []CallSettings {
 	declared := callsettings.NewRealm(acceptedDeclarations(c)[realm])
 	registered := registrationsOf(c, realm)

@@ -7,7 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
-// NewServiceExplanation is NewExplanation for a WampService.
+// NewServiceExplanation builds the checklist that the "explain" command prints for a WampService. clusterErr is the error
+// from reading its WampCluster, or nil.
 func NewServiceExplanation(service *v1alpha1.WampService, c *routers.Cluster, clusterErr error) *Explanation {
 	conditions := service.Status.Conditions
 	e := &Explanation{

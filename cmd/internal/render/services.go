@@ -51,8 +51,8 @@ func newServices(c *routers.Cluster) []Service {
 }
 
 // refusedServices describes the WampServices whose Accepted condition is False. Routers never receive these services, so
-// they cannot report them. Services in the cluster's namespace are returned in own. Others are only notices, so that one
-// tenant's mistake does not make "status --check" fail for everyone.
+// they cannot report them. The first result covers the services in the cluster's namespace. The others are only notices, so
+// that one tenant's mistake does not make "status --check" fail for everyone.
 func refusedServices(c *routers.Cluster) (own []string, notices []view.Problem) {
 	for i := range c.Services {
 		service := &c.Services[i]

@@ -131,7 +131,8 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 		s.countUndeclared(c)
 	}
 	s.Notices = append(view.OverloadNotices(reported.Overloads), view.Notices(view.MergeEndedCalls(c.Ended), now)...)
-	// List the positions reserved for disconnected callees before the overloads, which they may explain.
+	// List the timed-out or canceled calls that still use up a callee's concurrency limit before the overloads, which they
+	// may explain.
 	s.Notices = append(view.KeptPlaceNotices(reported.KeptPlaces), s.Notices...)
 	s.Notices = append(s.Notices, view.JobProgressNotices(reported.Jobs, now)...)
 	s.Notices = append(view.LinkNotices(reported.Links, now), s.Notices...)

@@ -94,8 +94,8 @@ func (w *TopWindow) Add(now *TopSample, of *view.ProcedureKey) *Top {
 // slowFactor marks a callee as slow if its median latency is at least this multiple of the other callees' median.
 const slowFactor = 3
 
-// NewTop computes call statistics from the difference between two samples. of is the single procedure that was sampled with
-// its callees, or nil if all procedures were sampled.
+// NewTop computes call statistics from the difference between two samples. The last argument is the single procedure that
+// was sampled with its callees, or nil if all procedures were sampled.
 func NewTop(before, now *TopSample, of *view.ProcedureKey) *Top {
 	t := &Top{Seconds: now.At.Sub(before.At).Seconds(), Procedures: []TopProcedure{}, showCallees: of != nil}
 	all := map[view.ProcedureKey]*TopProcedure{}
@@ -141,8 +141,8 @@ func keyOf(p *v1alpha1.RouterProcedureFigures) view.ProcedureKey {
 	return view.ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 }
 
-// add adds one router's calls between the samples last and now to the procedure's statistics, and appends that router's
-// callees to t. last is nil if there is no earlier sample.
+// add adds the calls that one router counted between two samples to a procedure's statistics, and appends that router's
+// callees to t. The earlier sample, last, may be nil.
 func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProcedureFigures) {
 	if last == nil || last.Times.Count > now.Times.Count { // the router was restarted
 		last = &v1alpha1.RouterProcedureFigures{}

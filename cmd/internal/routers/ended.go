@@ -12,8 +12,8 @@ func (r *Reader) ended(ctx context.Context) (*view.EndedCalls, error) {
 	return out, r.get(ctx, "/v1/ended", nil, out)
 }
 
-// EndedCalls returns at most limit groups of failed or slow calls, filtered by selects and sorted by view.EndedCalls.Sort.
-// It also returns the number of groups cut off, and the error of each router that did not respond.
+// EndedCalls returns at most limit groups of failed or slow calls for which the function selects returns true, in the order
+// of view.EndedCalls.Sort. It also returns the number of groups cut off, and the error of each router that did not respond.
 func (all Readers) EndedCalls(ctx context.Context, selects func(*view.CallGroup) bool, limit int) (ended *view.EndedCalls, omitted int, failures map[string]string) {
 	answers, failures := queryAll(all, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
 	ended = view.MergeEndedCalls(answers)

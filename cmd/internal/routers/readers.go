@@ -76,8 +76,8 @@ func (all Readers) Callees(ctx context.Context, c *Cluster, key view.ProcedureKe
 	return answers
 }
 
-// Figures fetches each router's call statistics: for all declared procedures if of is nil, or else for that procedure and
-// its callees. The second result maps each router that did not respond to its error.
+// CallStats fetches each router's call statistics for the given procedure and its callees, or for all declared procedures if
+// the key is nil. The second result maps each router that did not respond to its error.
 func (all Readers) Figures(ctx context.Context, of *view.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string) {
 	return queryAll(all, func(r *Reader) (*v1alpha1.RouterFigures, error) { return r.figures(ctx, of) })
 }

@@ -146,7 +146,7 @@ func (r *Reconciler) addService(ctx context.Context, all *declarations, object *
 }
 
 // isReported reports whether a WampProcedure or WampService is accepted, and the routers' reports of its callees are
-// available. If it may have unknown callees, its cluster is added to all.unknown.
+// available. If it may have unknown callees, its cluster is added to all.clustersWithUnknownCallees.
 func (r *Reconciler) isReported(ctx context.Context, all *declarations, object client.Object, key snapshot.ObjectKey, ref v1alpha1.ClusterReference) (bool, error) {
 	// Accept any generation of the object, because routers serve the previous generation until an edit has been compiled
 	// into the snapshot. If the object were skipped meanwhile, pods that lack its procedures would become ready.
@@ -166,7 +166,8 @@ func (r *Reconciler) isReported(ctx context.Context, all *declarations, object c
 	return true, nil
 }
 
-// add records state as a callee of the WampProcedure or WampService key. active is that object's active callee, or nil.
+// add records a callee of the WampProcedure or WampService with the given key. active is that object's active callee, or
+// nil.
 func (d *declarations) add(cluster types.NamespacedName, key snapshot.ObjectKey, state, active *v1alpha1.RouterCalleeState) *callee {
 	id := sessionOf(cluster, state)
 	added := d.callees[id]

@@ -135,9 +135,9 @@ func (p *gatedPod) sharesWorkload(other *gatedPod) bool {
 	return p.release.workload != "" && p.release.workload == other.release.workload
 }
 
-// absentDeclarations returns the WampProcedures and WampServices for which all predecessors have registered and p has not.
-// An object that only some predecessors serve is not required: for example, a pod may register for it only while it is a
-// leader.
+// absentDeclarations returns the WampProcedures and WampServices that every pod in predecessors serves, and the new pod p
+// does not. An object that only some of those pods serve is not required: for example, a pod may register for it only while
+// it is a leader.
 func absentDeclarations(p *gatedPod, predecessors []*gatedPod, dispensable map[snapshot.ObjectKey]bool) []snapshot.ObjectKey {
 	if len(predecessors) == 0 {
 		return nil

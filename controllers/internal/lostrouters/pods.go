@@ -48,7 +48,7 @@ func Lost(pod *corev1.Pod) bool {
 }
 
 // TimeUntilConfirmed returns how much longer a live kubelet could take to revert the Ready=False that the operator has set
-// on pod. After that time the node is presumed dead. It returns 0 for pods that are not Marked.
+// on pod. After that time the node is presumed dead. It returns 0 if the operator has not set that condition.
 func TimeUntilConfirmed(pod *corev1.Pod, now time.Time) time.Duration {
 	if !Marked(pod) {
 		return 0
@@ -84,7 +84,7 @@ func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodConditi
 }
 
 // markLost removes the pods p.lost from the Service by setting their Ready condition to False. It fails with a conflict if
-// one of them, or the pod that is to stay in the Service (p.witness), has changed since it was read.
+// one of them, or p.podKeptInService, has changed since it was read.
 func markLost(ctx context.Context, c client.Client, p plan) error {
 	witness := p.witness.DeepCopy()
 	metav1.SetMetaDataAnnotation(&witness.ObjectMeta, annotationWitness, p.lost[0].Name+"@"+p.lost[0].ResourceVersion)

@@ -31,7 +31,7 @@ type Risk struct {
 	// tells the user what to do.
 	Move     *corev1.Pod
 	Obstacle string
-	// Targets are the nodes on which the replacement for the evicted pod (Move) would spread the routers better. FindRoom
+	// Targets are the nodes on which the replacement for the evicted pod would spread the routers better. CheckCapacity
 	// checks whether it fits on one of them.
 	Targets []*corev1.Node
 	// excess is how many more routers a node or zone has than the cluster can lose without losing its majority, summed over

@@ -87,7 +87,7 @@ func (h History) Next(pod types.UID) (time.Time, bool) {
 	return h.Last.Add(firstBackoff << (h.Repairs - 1)), true
 }
 
-// With returns the History with the eviction of risk.Move added, unless that eviction is already recorded.
+// WithEviction returns the History with the eviction of risk.PodToEvict added, unless that eviction is already recorded.
 func (h History) With(risk *Risk, now time.Time) History {
 	if h.Pod == risk.Move.UID {
 		return h

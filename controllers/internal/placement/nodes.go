@@ -64,8 +64,8 @@ func (n *Nodes) ByName(ctx context.Context) (map[string]*corev1.Node, error) {
 	return nodes, nil
 }
 
-// Source returns an event source that enqueues the requests from affected whenever a node changes in a way that matters for
-// placement. It does not delay the start of its controller.
+// Source returns an event source that fires whenever a node changes in a way that matters for placing routers. The function
+// affected returns the requests to enqueue. The source does not delay the start of its controller.
 func (n *Nodes) Source(affected func(context.Context) []ctrl.Request) source.Source {
 	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		enqueue := handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, _ client.Object) []ctrl.Request { return affected(ctx) })
@@ -74,7 +74,7 @@ func (n *Nodes) Source(affected func(context.Context) []ctrl.Request) source.Sou
 	})
 }
 
-// watch waits until the operator may list nodes, and then starts the event source nodes.
+// watch waits until the operator may list nodes, and then starts the given source of node events.
 func (n *Nodes) watch(ctx context.Context, nodes source.SyncingSource, queue workqueue.TypedRateLimitingInterface[ctrl.Request], affected func(context.Context) []ctrl.Request) {
 	markChecked := func() {
 		n.checked.Store(true)

@@ -13,7 +13,7 @@ import (
 // pending.
 const pageSize = 128
 
-// eachPod calls visit for each pod in any namespace that matches the field selector having and is neither Succeeded nor
+// eachPod calls visit for each pod in any namespace that matches the given field selector and is neither Succeeded nor
 // Failed. It stops when visit returns false. The pod is valid only during the call.
 func eachPod(ctx context.Context, live client.Reader, having fields.Set, visit func(*corev1.Pod) bool) error {
 	selector := client.MatchingFieldsSelector{Selector: fields.AndSelectors(
@@ -41,7 +41,7 @@ func eachPod(ctx context.Context, live client.Reader, having fields.Set, visit f
 	}
 }
 
-// podsWith returns the unfinished pods that match the field selector having. The selector must name a node, so that the
+// podsWith returns the unfinished pods that match the given field selector. The selector must name a node, so that the
 // node's capacity bounds the result.
 func podsWith(ctx context.Context, live client.Reader, having fields.Set) ([]corev1.Pod, error) {
 	var pods []corev1.Pod

@@ -23,8 +23,8 @@ func quotaUsage(pod *corev1.Pod) corev1.ResourceList {
 	return usage
 }
 
-// exceededResource returns a resource whose limit in quota would be exceeded after releasing freed and adding needed, or ""
-// if there is none.
+// exceededResource returns a resource whose limit in quota would be exceeded, or "" if there is none. It subtracts the
+// amounts in freed from the quota's usage, and adds those in needed.
 func exceededResource(quota *corev1.ResourceQuota, needed, freed corev1.ResourceList) corev1.ResourceName {
 	for _, name := range slices.Sorted(maps.Keys(quota.Spec.Hard)) {
 		amount := needed[name]

@@ -20,9 +20,9 @@ import (
 // maxNodesRead is the most nodes whose pods are listed in one search for free capacity.
 const maxNodesRead = 20
 
-// FindRoom checks that the replacement for the pod risk.Move would be admitted, and would fit on one of risk.Targets. It
-// returns "" if so, and otherwise a message that says why not. Quota that the eviction frees is not treated as available,
-// because a pod of any other workload could take it first.
+// CheckCapacity checks that the replacement for risk.PodToEvict would be admitted, and would fit on one of the nodes in
+// risk.Targets. It returns "" if so, and otherwise a message that says why not. Quota that the eviction frees is not treated
+// as available, because a pod of any other workload could take it first.
 func FindRoom(ctx context.Context, api API, set *appsv1.StatefulSet, risk *Risk) (obstacle string, err error) {
 	successor, err := checkAdmission(ctx, api, set, risk.Move, false)
 	if successor.obstacle.Message != "" {

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// UpdateObstacle returns why the pod router would be left without a replacement if a rolling update of set evicted it. nodes
-// is nil if they cannot be read.
+// UpdateObstacle returns why the given router pod would be left without a replacement if a rolling update of the StatefulSet
+// evicted it. nodes is nil if they cannot be read.
 //
 // The user has asked for the update, so the check is less strict than FindRoom. It reports an obstacle only if the API
 // server would refuse the replacement, or a pending pod would take the only free capacity. An update that needs a new node
@@ -42,7 +42,8 @@ func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, route
 		"A pod that waits for a node would take the place of %s, and no other node has room: add a node.", router.Name)}, nil
 }
 
-// changesSchedulingRules reports whether successor differs from router in its priority class or its required anti-affinity.
+// changesSchedulingRules reports whether a router's replacement pod (successor) differs from its current pod in its priority
+// class or its required anti-affinity.
 func changesSchedulingRules(successor, router *corev1.Pod) bool {
 	sameAntiAffinity := equality.Semantic.DeepEqual(requiredAntiAffinity(router), requiredAntiAffinity(successor))
 	return !sameAntiAffinity || successor.Spec.PriorityClassName != router.Spec.PriorityClassName
@@ -87,8 +88,8 @@ func pendingPodsTakeRoom(ctx context.Context, live client.Reader, router, succes
 	return contested, err
 }
 
-// mayFitElsewhere reports whether successor fits on a node other than own. It also reports true if there are too many nodes
-// to check.
+// mayFitElsewhere reports whether a router's replacement pod fits on any node except the router's current node (own). It
+// also reports true if there are too many nodes to check.
 func mayFitElsewhere(ctx context.Context, live client.Reader, successor *corev1.Pod, own *corev1.Node, nodes map[string]*corev1.Node) (bool, error) {
 	selected := selectedBy(successor)
 	others := slices.DeleteFunc(slices.Collect(maps.Values(nodes)), func(node *corev1.Node) bool {

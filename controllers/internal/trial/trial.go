@@ -3,8 +3,8 @@
 // An upgrade of the operator changes the image of every WampCluster without spec.image. If that image is missing, each
 // of them would lose a router. So one WampCluster replaces one router first, and the others wait for the outcome:
 //
-//   - The router becomes ready. The image is recorded in Record.Served and needs no further trial, not even after a later
-//     upgrade and a rollback.
+//   - The router becomes ready. The image is recorded in Record.WorkingImages and needs no further trial, not even after a
+//     later upgrade and a rollback.
 //   - The image cannot be pulled, or its router crashes or stays unready. The other WampClusters keep waiting.
 //   - The user sets spec.image to another image before the router is ready. That is treated as a failure, because it is how
 //     users recover from a bad image.
@@ -54,8 +54,8 @@ func Parse(annotations map[string]string) Record {
 	return record
 }
 
-// WithServed returns the record after a router has become ready with image. It adds image to r.Served, the list of images
-// that are known to work. If image was being tested as a canary, that test ends.
+// WithWorkingImage returns the record after a router has become ready with image. It adds image to the images that are known
+// to work. If image was being tested as a canary, that test ends.
 func (r Record) WithServed(image string) Record {
 	if !slices.Contains(r.Served, image) {
 		kept := r.Served[max(0, len(r.Served)+1-maxServed):]
@@ -91,10 +91,10 @@ type Cluster struct {
 	Candidate bool
 }
 
-// Awaited returns the WampCluster in others for which the caller must wait before it uses a new router image: one that is
+// BlockingCluster returns the WampCluster for which the caller must wait before it uses a new router image: one that is
 // testing the image as a canary, or has failed with it. If deferToCandidates is true, a WampCluster that could become the
-// canary qualifies too. Awaited returns nil if the caller may test the image itself. The result does not depend on the order
-// of others.
+// canary qualifies too. It returns nil if the caller may test the image itself. The result does not depend on the order of
+// the list.
 func Awaited(others []Cluster, deferToCandidates bool) *Cluster {
 	var awaited *Cluster
 	for i := range others {

@@ -28,7 +28,7 @@ const (
 	// RestoreWindow is how long after the creation of a restored WampCluster the operator waits for the recorded winners of
 	// conflicts to be restored too.
 	RestoreWindow = time.Hour
-	// maxEntries keeps the record within the size of a ConfigMap, even with the longest names.
+	// maxEntries keeps the list of conflict winners within the size of a ConfigMap, even with the longest names.
 	maxEntries = 1200
 )
 

@@ -30,8 +30,8 @@ func (s *Source) NewStatsReader(ctx context.Context, c *routers.Cluster) (*Stats
 	return &StatsReader{source: s, name: name, token: token, readers: routers.Readers{}}, nil
 }
 
-// Read fetches each running pod's call statistics: for all declared procedures if of is nil, or else for that procedure and
-// its callees. The second result maps each pod that did not respond to its error.
+// Read fetches each running pod's call statistics for the given procedure and its callees, or for all declared procedures if
+// the key is nil. The second result maps each pod that did not respond to its error.
 func (f *StatsReader) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string, error) {
 	pods, err := f.source.Pods(ctx, f.name)
 	if err != nil {

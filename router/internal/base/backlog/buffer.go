@@ -1,5 +1,5 @@
 // Package backlog buffers outgoing bytes of connections, to clients and between replicas. [Buffer] holds the
-// bytes that wait to be written. [WriteBatch] decides which goroutine writes them.
+// bytes that wait to be written. [Via] decides which goroutine writes them.
 package backlog
 
 import (

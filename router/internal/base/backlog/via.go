@@ -19,10 +19,10 @@ type EncodedSender interface {
 	SendEncodedVia(via *Via, message []byte) error
 }
 
-// Via batches the writes caused by a goroutine that reads a connection. The reader passes its WriteBatch with each message that it
+// Via batches the writes caused by a goroutine that reads a connection. The reader passes its Via with each message that it
 // sends in response to its input. The destination then need not wake its writer goroutine, because the reader flushes all
 // destinations before it reads again or waits. After one received message the reader does the writes itself; after several
-// it wakes the writers, which will have more to write. Only the reading goroutine uses its WriteBatch. Other goroutines pass nil,
+// it wakes the writers, which will have more to write. Only the reading goroutine uses its Via. Other goroutines pass nil,
 // which wakes writers at once.
 type Via struct {
 	// Soon, if true, leaves the write to the destination's own reading goroutine while that goroutine is handling input. It
@@ -70,7 +70,7 @@ var processStart = time.Now()
 func Now() Moment { return Moment(time.Since(processStart)) + 1 }
 
 // Now returns when the goroutine read the messages that it is handling. It reads the clock once for all these messages. For
-// a nil WriteBatch it returns the current time.
+// a nil Via it returns the current time.
 func (v *Via) Now() Moment {
 	if v != nil && v.now != 0 {
 		return v.now
@@ -129,7 +129,7 @@ func (v *Via) WriteAll() {
 }
 
 // BeforeWait must be called before the goroutine blocks or begins long work. It flushes the registered connections. If the
-// goroutine runs an event loop, another goroutine takes the loop over. BeforeWait does nothing on a nil WriteBatch.
+// goroutine runs an event loop, another goroutine takes the loop over. BeforeWait does nothing on a nil Via.
 func (v *Via) BeforeWait() {
 	if v == nil {
 		return
@@ -143,7 +143,7 @@ func (v *Via) BeforeWait() {
 
 // BeforeLongWork must be called before the goroutine sends to many connections. If the goroutine runs an event loop, another
 // goroutine takes the loop over. The next Flush wakes the writer goroutines, so that they share the system calls.
-// BeforeLongWork does nothing on a nil WriteBatch.
+// BeforeLongWork does nothing on a nil Via.
 func (v *Via) BeforeLongWork() {
 	if v == nil {
 		return

@@ -17,7 +17,7 @@ const (
 // SetLinkReader records that the goroutine that owns v reads a link to another router.
 func (v *Via) SetLinkReader() { v.linkReader = true }
 
-// MayBeLinkReader reports whether the goroutine reads a link to another router. It also returns true for a nil WriteBatch, whose
+// MayBeLinkReader reports whether the goroutine reads a link to another router. It also returns true for a nil Via, whose
 // goroutine is unknown.
 func (v *Via) MayBeLinkReader() bool { return v == nil || v.linkReader }
 

@@ -6,7 +6,7 @@
 // that blocks in epoll_wait. The connections themselves are removed from Go's poller: otherwise each message would wake the
 // runtime as well.
 //
-// A step must not block. Code that needs to block calls backlog.WriteBatch.BeforeWait first. Another goroutine then continues the
+// A step must not block. Code that needs to block calls backlog.Via.BeforeWait first. Another goroutine then continues the
 // loop, and the step goes on in an ordinary goroutine. Package looptest finds waits that lack this call.
 //
 // The loop starts an additional goroutine while passes take long, or when a step blocks anyway, for example on a mutex. That

@@ -11,7 +11,7 @@ import (
 
 // Reader handles the input of one connection. Its method Step is never called concurrently.
 type Reader interface {
-	// Via returns the backlog.WriteBatch that batches the writes of Step.
+	// Via returns the backlog.Via that batches the writes of Step.
 	Via() *backlog.Via
 	// Step handles a bounded amount of input.
 	Step() Next
